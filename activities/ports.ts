@@ -2,9 +2,11 @@
  * Dependencies injected into activities, which have no other access to the cluster, the clock or the log. workers/ and
  * tests construct them.
  */
+
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { listWorlds, worldKey } from '../core/pods/worlds.ts';
 import { controllerOf, hasController } from '../core/util/ownership.ts';
+import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { DisruptionBudget, Service } from '../crds/gateway.ts';
@@ -118,6 +120,8 @@ export interface Ports {
   served?: { has(namespace: string | undefined): boolean; list(): string[] };
   /** Without them, every restart in place closes the readiness gate. */
   readers?: ReaderStores;
+  /** With `BACKUP_INDEXES`. Without it, only the admission policy keeps pods off a locked claim. */
+  backups?: StoreReader<ComputeNodeBackup>;
   /** Without it, a plan can miss a failed save. `rollout` is the workload's update revision. */
   endedPods?: Omit<EndedPods, 'stop'>;
   /** Used in the commands that messages suggest. Defaults to `default`. */

@@ -3,3 +3,6 @@ export interface Cause<R extends string = string> {
   reason: R;
   message: string;
 }
+
+/** For the message in the status of a VM or a backup. */
+export const MAX_MESSAGE_LENGTH = 2048;

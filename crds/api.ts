@@ -236,3 +236,8 @@ export const MAX_GUARD_SERVERS = 100;
 
 /** The length of a game workload's `status.previousRevisions`. */
 export const MAX_PREVIOUS_REVISIONS = 100;
+
+/** On a ComputeNodeBackup that keeps new pods off its claim: `all`, or by their revision `only` or `except`. */
+export const LOCK_LABEL = `${COMPUTE_GROUP}/lock`;
+/** The repository of `backupOnStop`, on a server's pod. The pod has a finalizer of the same name. */
+export const BACKUP_ON_STOP = 'holdfast.dev/backup-on-stop';

@@ -20,6 +20,7 @@ import {
 } from './update-strategy.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { SHARED_COLUMNS, UNOBSERVED_STATUS, workloadStatusFields } from './workload-status.ts';
+import { backupOnStop } from './worlds.ts';
 
 const updateStrategySchema = withRules(
   z.object({
@@ -96,6 +97,7 @@ const gameDeploymentSpecSchema = withRules(
       .describe('Controls the initial creation of pods and the deletion of specific pods.'),
     updateStrategy: updateStrategySchema.optional().describe('Controls how a template change is rolled out.'),
     ...lifecycleHookFields,
+    backupOnStop,
     revisionHistoryLimit,
     minReadySeconds: count
       .optional()

@@ -21,6 +21,7 @@ import {
 import { volumeClaimTemplateNamesImmutable, volumeClaimTemplatesSchema } from './volume-claim-template.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { SHARED_COLUMNS, UNOBSERVED_STATUS, workloadStatusFields } from './workload-status.ts';
+import { backupOnStop } from './worlds.ts';
 
 const rollingUpdateSchema = z.object({
   partition: intOrCappedPercent
@@ -107,6 +108,7 @@ const gameStatefulSetSpecSchema = withRules(
       .describe('Controls the initial creation of pods. Applies only with the `Parallel` policy.'),
     updateStrategy: updateStrategySchema.optional().describe('Controls how a template change is rolled out.'),
     ...lifecycleHookFields,
+    backupOnStop,
     revisionHistoryLimit,
     progressDeadlineSeconds: count
       .min(1)

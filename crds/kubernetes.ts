@@ -106,6 +106,8 @@ export interface ContainerStatus {
   started?: boolean;
   state?: ContainerState;
   lastState?: ContainerState;
+  /** The identity of its first process. Only recent kubelets report it. */
+  user?: unknown;
   /** The requests and limits in effect. Only kubelets that can resize pods report them. */
   resources?: unknown;
 }

@@ -1,4 +1,5 @@
 /** The PlayerGuard schema. A guard makes the pods of plain Deployments and StatefulSets wait for their players. */
+
 import { z } from 'zod';
 import { type HOLDFAST_API_VERSION, HOLDFAST_GROUP, MAX_GUARD_SERVERS, PLAYER_GUARD } from './api.ts';
 import { conditionSchema } from './condition.ts';
@@ -10,6 +11,7 @@ import { declaredPort } from './provider.ts';
 import { withRules } from './rule.ts';
 import { namesALabel, objectSelectorSchema, selectorShape } from './selector.ts';
 import { UNOBSERVED_STATUS } from './workload-status.ts';
+import { backupOnStop } from './worlds.ts';
 
 const playersSchema = playersShape.omit({ leaveServices: true }).extend({
   port: declaredPort.describe('The number of a port at the address of the pod, or a name that a container declares.'),
@@ -39,6 +41,7 @@ const specShape = z.object({
   preDeleteHook: hookStepSchema
     .optional()
     .describe('Runs when something wants to stop a server, and again after its last player has left.'),
+  backupOnStop,
   dependencies: z
     .array(
       z.object({
@@ -108,7 +111,7 @@ const statusSchema = z.object({
     .max(64)
     .optional()
     .describe(
-      '`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload.',
+      '`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload.',
     ),
   pods: count.optional().describe('Number of pods that this guard protects.'),
   players: count.optional().describe('Number of players on all of them. Absent if none has answered.'),

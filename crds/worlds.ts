@@ -1,5 +1,7 @@
 /** The fields that keep an older version from starting on a world. See docs/guides/worlds.md. */
+
 import { z } from 'zod';
+import { dnsName } from './compute/rules.ts';
 
 export const oldVersionsReadWorlds = z
   .boolean()
@@ -7,6 +9,14 @@ export const oldVersionsReadWorlds = z
   .describe(
     'Declares that an older version can read what a newer one has written to its volumes. Aborts and replaced ' +
       'pods then treat them like any other pod. Defaults to false.',
+  );
+
+export const backupOnStop = dnsName
+  .max(63)
+  .optional()
+  .describe(
+    "A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and " +
+      'no other version starts on them without that backup. Updates recreate such pods.',
   );
 
 const worldGroup = z.object({

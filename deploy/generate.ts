@@ -1,4 +1,5 @@
 /** Writes the generated manifests and chart files. With `--verify`, reports the committed ones that are out of date. */
+
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../crds/definition.ts';
@@ -8,7 +9,9 @@ import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { writeOrVerify } from './generated-files.ts';
 import { GRAFANA_DASHBOARD } from './grafana/dashboard.ts';
+import { agentAccessObjects } from './manifests/agents.ts';
 import { agonesSdkObjects } from './manifests/agones-sdk.ts';
+import { backupPolicyObjects } from './manifests/backups.ts';
 import { baselinePolicyObjects, vmBaselinePolicyObjects } from './manifests/baseline-policy.ts';
 import { annotationPolicyObjects, canaryPolicyObjects } from './manifests/canary-policy.ts';
 import { claimObjects } from './manifests/claim-policy.ts';
@@ -29,6 +32,7 @@ import { notifierPolicyObjects } from './manifests/notifier-policy.ts';
 import { playersPolicyObjects } from './manifests/players-policy.ts';
 import {
   AGONES_SDK_RULES,
+  BACKUP_RULES,
   EXEC_HOOK_RULES,
   FINALIZER_RULES,
   GUARD_RULES,
@@ -120,6 +124,7 @@ const chartRules = {
   uninstall: UNINSTALL_RULES,
   hookKindVerbs: HOOK_KIND_VERBS,
   deployments: DEPLOYMENT_RULES,
+  backups: BACKUP_RULES,
   vms: VM_CONTROLLER_RULES,
   confined: CONFINED,
 };
@@ -155,6 +160,8 @@ const FILES: Record<string, string> = {
     'deploy/manifests/template-fields-policy.ts',
     templateFieldsPolicyObjects(),
   ),
+  'chart/generated/backup-policies.yaml': yamlFile('deploy/manifests/backups.ts', [{ objects: backupPolicyObjects() }]),
+  'chart/generated/agents.yaml': yamlFile('deploy/manifests/agents.ts', agentAccessObjects()),
   'chart/generated/claim-policy.yaml': yamlFile('deploy/manifests/claim-policy.ts', claimObjects()),
   'chart/generated/agones-sdk.yaml': yamlFile('deploy/manifests/agones-sdk.ts', agonesSdkObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('deploy/manifests/user-roles.ts', [releaseMemberRole()]),

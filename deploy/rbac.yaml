@@ -431,6 +431,79 @@ subjects:
     namespace: holdfast-system
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: holdfast-backups
+rules:
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodebackups
+      - computebackuprepositories
+      - computebackupschedules
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodebackups/status
+      - computebackuprepositories/status
+      - computebackupschedules/status
+    verbs:
+      - update
+      - patch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodebackups
+    verbs:
+      - create
+      - patch
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - create
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - rolebindings
+    verbs:
+      - create
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - clusterroles
+    verbs:
+      - bind
+    resourceNames:
+      - holdfast-vm-agent
+      - holdfast-restic
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: holdfast-backups
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: holdfast-backups
+subjects:
+  - kind: ServiceAccount
+    name: holdfast
+    namespace: holdfast-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: holdfast-leader-election

@@ -43,15 +43,11 @@ const TYPES = [
   releases,
   notifiers,
   playerGuards,
-];
-const VM_TYPES = [
-  computeNodes,
-  computeClusters,
-  computeDisks,
   computeNodeBackups,
   computeBackupRepositories,
   computeBackupSchedules,
 ];
+const VM_TYPES = [computeNodes, computeClusters, computeDisks];
 const { namespace: LOCK_NAMESPACE, names: LOCK_NAMES } = BCS_LOCKS;
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const DEFAULT_LEASE_SECONDS = 15;

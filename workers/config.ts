@@ -2,6 +2,7 @@
  * Controller configuration. Flags take precedence over environment variables, and those over defaults. `SETTINGS`
  * defines each flag with its help text and validation.
  */
+
 import { hostname } from 'node:os';
 import { z } from 'zod';
 import type { VmConfig } from '../activities/compute-node/ports.ts';
@@ -9,6 +10,7 @@ import { UserFacingError } from '../core/errors.ts';
 import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
 import type { SdkProgram } from '../core/pods/agones-sdk.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
+import type { ResticImage } from '../core/restic/pod.ts';
 import { DEFAULT_LIST_NAME } from '../crds/api.ts';
 import { isDnsLabel } from '../crds/primitives.ts';
 import {
@@ -56,6 +58,7 @@ export interface ControllerConfig {
   busyboxImage: string;
   /** Absent without an image. */
   agonesSdk?: SdkProgram;
+  resticImage?: ResticImage;
   listName: string;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
@@ -193,6 +196,20 @@ const AGONES_SDK_IMAGE = setting(
   z.string().regex(/^\S*$/, { error: 'must be an image reference' }),
   "Holdfast's own image, for the sidecar of fleet.agonesSdk in new pods; the chart sets this",
 );
+const RESTIC_IMAGE = setting(
+  '--restic-image',
+  'image',
+  '',
+  z.string().regex(/^\S*$/, { error: 'must be an image reference' }),
+  "Holdfast's own image, for the pods that back up and restore claims; the chart sets this",
+);
+const RESTIC_PULL_SECRETS = setting(
+  '--restic-pull-secrets',
+  'names',
+  '',
+  z.string().transform((names) => names.split(',').filter(Boolean)),
+  'comma-separated Secrets for that image, in the namespace of each repository',
+);
 const AGONES_SDK_LIST_NAME = setting(
   '--agones-sdk-list-name',
   'name',
@@ -246,7 +263,7 @@ export const SETTINGS: readonly Setting[] = [
   ],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER, BUILT_IN_TEMPORAL, ADMISSION_SECRET],
   ...HOOK_SETTINGS,
-  ...[BUSYBOX_IMAGE, AGONES_SDK_IMAGE, AGONES_SDK_LIST_NAME],
+  ...[BUSYBOX_IMAGE, AGONES_SDK_IMAGE, AGONES_SDK_LIST_NAME, RESTIC_IMAGE, RESTIC_PULL_SECRETS],
   ...DEPLOYMENT_SETTINGS,
   ...ADMISSION_SETTINGS,
   ...VM_SETTINGS,
@@ -259,6 +276,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** @throws UserFacingError with exit code 2 that names the invalid flag or variable. */
 export function readConfig(flags: Flags, env: Environment): ControllerConfig {
   const read = <T>(definition: Setting) => readSetting<T>(definition, flags, env);
+  const restic = { agentImage: read<string>(RESTIC_IMAGE), imagePullSecrets: read<string[]>(RESTIC_PULL_SECRETS) };
   const agonesSdk = { image: read<string>(AGONES_SDK_IMAGE), listName: read<string>(AGONES_SDK_LIST_NAME) };
   const namespaces = [...new Set(read<string[]>(NAMESPACES))];
   const deployments = readDeploymentConfig(read);
@@ -289,6 +307,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     busyboxImage: read<string>(BUSYBOX_IMAGE),
     agonesSdk: agonesSdk.image === '' ? undefined : agonesSdk,
     listName: agonesSdk.listName,
+    resticImage: restic.agentImage === '' ? undefined : { ...restic, isOwn: true },
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
+import { BACKUP_INDEXES } from '../activities/backups/indexes.ts';
 import { sampleEventLoop } from '../activities/fairness/load.ts';
 import { createTurns } from '../activities/fairness/turns.ts';
 import { AgonesSdk } from '../activities/pods/agones-sdk.ts';
@@ -15,7 +16,7 @@ import { createKubernetesClient, type KubernetesClient } from '../kubernetes/cli
 import { type Clocks, createProcessClocks } from '../kubernetes/clocks.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
-import { playerGuards } from '../kubernetes/resource-types.ts';
+import { computeNodeBackups, playerGuards } from '../kubernetes/resource-types.ts';
 import type { AdmissionConfig } from './admission/config.ts';
 import { repairCertificate, startCertificateRepair } from './admission/repair-certificate.ts';
 import { noteBareSelector } from './bare-selectors.ts';
@@ -100,10 +101,15 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   const stores = watchSharedStores(sharedCaches);
   state.stores = stores;
   metrics.watchStores(stores);
-  const guardCaches = new Caches({ client, log, metrics, namespaces, served }, shutdown.signal);
-  shutdown.add(() => guardCaches.stop());
-  const guards = guardCaches.watch(playerGuards, { trim: noteBareSelector });
-  const ports = createPorts(config, { client, clocks, log, metrics, stores, guards, namespaces, served }, shutdown);
+  const optionalCaches = new Caches({ client, log, metrics, namespaces, served }, shutdown.signal);
+  shutdown.add(() => optionalCaches.stop());
+  const guards = optionalCaches.watch(playerGuards, { trim: noteBareSelector });
+  const backups = optionalCaches.watch(computeNodeBackups, { indexes: BACKUP_INDEXES });
+  const ports = createPorts(
+    config,
+    { client, clocks, log, metrics, stores, guards, backups, clusterUid, namespaces, served },
+    shutdown,
+  );
   const staleStatusTracker = new StaleStatusTracker();
   const election = startLeaderElection(openCluster(config, clocks, shutdown), config, {
     ...ports,
@@ -161,7 +167,10 @@ async function serveWebhooks(
 /** The ports that need no Temporal connection. */
 function createPorts(
   config: ControllerConfig,
-  parts: Pick<FeaturePorts, 'client' | 'clocks' | 'stores' | 'guards' | 'log' | 'metrics' | 'namespaces' | 'served'>,
+  parts: Pick<
+    FeaturePorts,
+    'client' | 'clocks' | 'stores' | 'guards' | 'backups' | 'clusterUid' | 'log' | 'metrics' | 'namespaces' | 'served'
+  >,
   shutdown: Shutdown,
 ): FeaturePorts {
   const { identity, busyboxImage, agonesSdk, listName, hooks } = config;

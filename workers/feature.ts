@@ -8,6 +8,7 @@ import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
+import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { PlayerGuard } from '../crds/player-guard.ts';
 import type { Clocks } from '../kubernetes/clocks.ts';
@@ -34,8 +35,11 @@ export interface FeaturePorts extends RecorderPorts {
   /** The source of `nowMs` and `monotonicMs`. */
   clocks: Clocks;
   queryPlayers: QueryPlayers;
-  /** No probe waits for this cache. */
+  /** No probe waits for these two caches. */
   guards: StoreReader<PlayerGuard>;
+  backups: StoreReader<ComputeNodeBackup>;
+  /** The UID of kube-system. */
+  clusterUid: string;
   /** True only if it is known that the admission server reviews an eviction of the pod. */
   evictionWaits(pod: Pod): boolean;
   /** Those of `--namespaces`, for watches. */

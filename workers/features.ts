@@ -1,4 +1,5 @@
 /** Everything that the controller manages. Features are set up in this order and stopped in reverse. */
+import { setUpBackups } from './backups/feature.ts';
 import { setUpCommands } from './commands/feature.ts';
 import { setUpConfigMaps } from './config-maps/feature.ts';
 import type { FeatureSetup } from './feature.ts';
@@ -10,11 +11,9 @@ import { setUpReleases } from './release/feature.ts';
 import { setUpTrialVolume } from './temporal/built-in/trial-volume.ts';
 import { setUpWorkloads } from './workload/feature.ts';
 
-// These two are off by default, and their code is loaded only if they are on.
+// This is off by default, and its code is loaded only if it is on.
 const setUpDeployments: FeatureSetup = async (context) =>
   context.config.deployments && (await import('./deployment/feature.ts')).setUpDeployments(context);
-const setUpComputeNodes: FeatureSetup = async (context) =>
-  context.config.vms && (await import('./compute-node/feature.ts')).setUpComputeNodes(context);
 
 export const FEATURES: readonly FeatureSetup[] = [
   setUpWorkloads,
@@ -23,7 +22,7 @@ export const FEATURES: readonly FeatureSetup[] = [
   setUpConfigMaps,
   setUpPrewarming,
   setUpDeployments,
-  setUpComputeNodes,
+  setUpBackups,
   setUpCommands,
   setUpReleases,
   setUpNotifiers,

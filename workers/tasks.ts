@@ -168,9 +168,24 @@ export const TASKS = {
     file: 'compute-node/drain-cap.ts',
     writes: "the label that keeps a VM's pod in its PodDisruptionBudget, once `maxDrainSeconds` has passed",
   },
+  'stop-backups': {
+    runsOn: 'leader',
+    file: 'backups/worlds/stops.ts',
+    writes: "the backups of `backupOnStop`, the locks of claims, and the end of a stopped pod's finalizer",
+  },
+  'stop-backup-retention': {
+    runsOn: 'leader',
+    file: 'backups/worlds/retention.ts',
+    writes: 'the annotation that removes an old backup of a stop',
+  },
+  'outage-backups': {
+    runsOn: 'leader',
+    file: 'backups/worlds/outage.ts',
+    writes: "without Temporal: the pods, hooks and statuses of the claims' backups that a game waits for",
+  },
   'backup-schedules': {
     runsOn: 'leader',
-    file: 'compute-node/schedule/reconciler.ts',
+    file: 'backups/schedule/reconciler.ts',
     writes: 'Temporal Schedules, and the status of a ComputeBackupSchedule',
   },
 

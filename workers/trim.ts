@@ -5,6 +5,7 @@
  */
 
 import { ARGO_CD_PREFIX } from '../core/argocd/prune-protection.ts';
+import { WORLD_ANNOTATION } from '../core/backups/worlds/observation.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../core/well-known-keys.ts';
@@ -79,12 +80,20 @@ export function trimReplicaSet(set: ReplicaSet): ReplicaSet {
 }
 
 export function trimClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim {
-  const kept = Object.entries(claim.metadata.annotations ?? {}).filter(([key]) => key.startsWith(ARGO_CD_PREFIX));
-  const { storageClassName, resources, volumeName } = claim.spec ?? {};
+  const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
+    ([key]) => key.startsWith(ARGO_CD_PREFIX) || key === WORLD_ANNOTATION,
+  );
+  const { labels, creationTimestamp } = claim.metadata;
+  const { storageClassName, resources, volumeName, accessModes } = claim.spec ?? {};
   const { phase, capacity, conditions, allocatedResourceStatuses } = claim.status ?? {};
   return {
-    metadata: { ...identityOf(claim), ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) },
-    spec: { storageClassName, resources, volumeName },
+    metadata: {
+      ...ownedIdentityOf(claim),
+      labels,
+      creationTimestamp,
+      ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }),
+    },
+    spec: { storageClassName, resources, volumeName, accessModes },
     status: { phase, capacity, conditions, allocatedResourceStatuses },
   };
 }

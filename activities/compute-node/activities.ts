@@ -2,10 +2,10 @@
 
 import type { Migration } from '../../crds/compute/migration.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
+import { createStepActivities, heartbeating } from '../step-runner.ts';
 import { recordCommand } from './commands.ts';
 import { readFacts } from './facts.ts';
 import type { VmPorts } from './ports.ts';
-import { createStepActivities, heartbeating } from './step-runner.ts';
 import { createStepHandlers } from './steps.ts';
 import { type Snapshot, sync } from './sync.ts';
 import type { VmActivities, VmProgress } from './types.ts';

@@ -1,5 +1,6 @@
 /** Stores a command in the status of its ComputeNode. The steps that follow carry it out. */
 
+import { MAX_MESSAGE_LENGTH } from '../../core/cause.ts';
 import {
   isMigrationCommand,
   isRestoreCommand,
@@ -7,7 +8,6 @@ import {
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
-import { MAX_MESSAGE_LENGTH } from '../../core/compute-node/plan.ts';
 import { applyCommand } from '../../core/compute-node/power.ts';
 import { applyRestoreCommand } from '../../core/compute-node/restore/in-place.ts';
 import { applyRecoverCommand } from '../../core/compute-node/restore/recover.ts';

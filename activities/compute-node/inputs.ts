@@ -3,9 +3,10 @@
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import { offersUserData } from '../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { StepError } from '../step-runner.ts';
 import { checkImageBackup } from './backup/vm-backups.ts';
 import type { VmPorts } from './ports.ts';
-import { type SecretReader, StepError } from './provider.ts';
+import type { SecretReader } from './provider.ts';
 import { readSecretValue } from './secrets.ts';
 
 /** The most that fits in Nova's limit of 65,535 base64 characters. */

@@ -20,12 +20,13 @@ import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts'
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
 import type { Allocation } from '../../crds/compute/allocation.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
+import { StepError } from '../step-runner.ts';
 import { listBackupsOf } from './backup/indexes.ts';
 import { secretReaderOf } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
 import { COPY_BEFORE_MOVE, reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
 import type { VmPorts } from './ports.ts';
-import { DELETING_DISK, StepError, type VmProvider } from './provider.ts';
+import { DELETING_DISK, type VmProvider } from './provider.ts';
 import { confirm } from './reserve.ts';
 import { writeStatus } from './status.ts';
 

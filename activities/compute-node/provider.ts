@@ -1,6 +1,5 @@
 /** How a VM is run in one cluster. Every method is idempotent. */
 
-import type { Cause } from '../../core/cause.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../core/compute-node/placement/types.ts';
 
@@ -41,13 +40,3 @@ export interface DiskRelease {
 
 /** The reason of the StepError with which `destroy` waits for the node. */
 export const DELETING_DISK = 'DeletingDisk';
-
-/** A step cannot complete yet. The cause is written to the status, and the step is retried. */
-export class StepError extends Error implements Cause {
-  readonly reason: string;
-
-  constructor({ reason, message }: Cause) {
-    super(message);
-    this.reason = reason;
-  }
-}

@@ -16,9 +16,9 @@ import type { Allocation } from '../../crds/compute/allocation.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { versionOf } from '../../kubernetes/object-identity.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
+import { StepError } from '../step-runner.ts';
 import { readChangeInput, readPlacementInput } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
-import { StepError } from './provider.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 
 const CACHE_TIMEOUT_MS = 10_000;

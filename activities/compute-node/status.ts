@@ -2,12 +2,13 @@
 
 import type { Cause } from '../../core/cause.ts';
 import { hasOwnEvent } from '../../core/compute-node/attention.ts';
-import { FAIL_ACTION, isCrash, isNewFailure } from '../../core/compute-node/event-actions.ts';
+import { isCrash, isNewFailure } from '../../core/compute-node/event-actions.ts';
 import { deservesInterruptionEvent } from '../../core/compute-node/interruption.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import { DELETION_BLOCKED } from '../../core/compute-node/phase.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { readAttention } from '../../core/outcome/attention.ts';
+import { FAIL_ACTION } from '../../core/restic/event-actions.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { MIGRATION_REASON_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';

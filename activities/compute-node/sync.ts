@@ -18,6 +18,7 @@ import { ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
+import { stampStepError } from '../step-runner.ts';
 import { readBackups, readCachedBackups } from './backup/vm-backups.ts';
 import type { ClusterConnection } from './clusters/connection.ts';
 import { readChangeInput, readLeftovers } from './inventory.ts';
@@ -49,17 +50,6 @@ export function sync(
     const { status, step } = plan(ports, { ...stored, status: { ...stored.status, stepError } }, observed.observation);
     return { ...observed, step, vm: await writeStatus(ports, stored, status) };
   });
-}
-
-type StepFailure = ComputeNodeStatus['stepError'];
-
-export function stampStepError(
-  { nowMs }: VmPorts,
-  failure: StepFailure,
-  { status }: { status?: { stepError?: StepFailure } },
-): StepFailure {
-  const earlier = status?.stepError?.step === failure?.step ? status?.stepError?.since : undefined;
-  return failure && { ...failure, since: earlier ?? new Date(nowMs()).toISOString() };
 }
 
 /**

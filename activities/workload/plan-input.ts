@@ -20,6 +20,7 @@ import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan
 import { advanceStable, recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
+import { listLocks } from '../backups/indexes.ts';
 import { NotYetError } from '../not-yet-error.ts';
 import { listControlled, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
@@ -236,8 +237,8 @@ function buildObservedState(
     stableRevision,
     allowance: context.allowance,
     pods,
-    orphans,
-    unselected,
+    ...{ orphans, unselected },
+    locks: ports.backups && listLocks(ports.backups, key.namespace),
     takenNames: findTakenNames(ports.stores, workload, related),
     nodes: summarizeNodes(ports.stores, pods, context.startFailures?.nodes),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),

@@ -2,11 +2,14 @@
  * `holdfast install`: prepares a cluster and a Temporal namespace for the controller. Uses server-side apply, so it is
  * idempotent.
  */
+
 import { type Command, InvalidArgumentError } from 'commander';
 import { stringify } from 'yaml';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { agentAccessObjects } from '../../deploy/manifests/agents.ts';
 import { agonesSdkObjects } from '../../deploy/manifests/agones-sdk.ts';
+import { backupPolicyObjects } from '../../deploy/manifests/backups.ts';
 import { baselinePolicyObjects } from '../../deploy/manifests/baseline-policy.ts';
 import { annotationPolicyObjects, canaryPolicyObjects } from '../../deploy/manifests/canary-policy.ts';
 import { claimObjects } from '../../deploy/manifests/claim-policy.ts';
@@ -168,6 +171,8 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...templateFieldsPolicyObjects(),
     ...claimObjects(),
     ...agonesSdkObjects(),
+    ...backupPolicyObjects(),
+    ...(flags.vms ? [] : agentAccessObjects()),
     ...rbacObjects(flags),
     ...userRoleObjects(),
     leaseReaderBinding(),

@@ -94,7 +94,7 @@ export function ownedByPod(run: HookRun, { metadata: { name, uid = '' } }: Pod):
   return { ...run, metadata: { ...run.metadata, ownerReferences } };
 }
 
-/** The run of a removal or of a countdown. */
+/** The run of a removal, a countdown or a backup. */
 export const isOwnedByPod = (run: HookRun): boolean => controllerOf(run)?.kind === 'Pod';
 
 /** A drain writes no mark, so its wait records that the hook has not run, and why. */

@@ -2,6 +2,7 @@
  * Finds what would keep a server from starting again. Such a server is stopped only by force. This is about other pods, like
  * a budget, so it is no part of `decideStop`. The planner has the same rules for its own updates.
  */
+
 import type { Deployment, ReplicaSet, StatefulSet } from '../../crds/deployment.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -16,6 +17,7 @@ import { holdsUpDrains } from '../pods/protected.ts';
 import { volumesWithClaims } from '../pods/volume-claims.ts';
 import { holds, isLeaving, type PodDraft, SHARING_FIX, takeoverEndMs } from '../pods/world-lock.ts';
 import { describeWorld, hasWorld, listWorlds, type World } from '../pods/worlds.ts';
+import type { LockCause } from '../restic/claim-lock.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { CORDON_TAINT } from '../well-known-keys.ts';
@@ -25,7 +27,7 @@ import { isRestartRequested } from './requests.ts';
 /** What creates a server's next pod. */
 export type Creator = GameWorkload | Deployment | ReplicaSet | StatefulSet;
 
-export interface StartWait extends Cause<'WaitsForNeighbor' | 'WaitsForVolume'> {
+export interface StartWait extends Cause<'WaitsForNeighbor' | 'WaitsForVolume' | LockCause['reason']> {
   /** It ends only if a person acts. */
   needsPerson?: boolean;
 }

@@ -1,12 +1,6 @@
-/**
- * The `action` of the events that Notifiers send. A reason does not identify them, because the reasons of a phase are an
- * open set, and step errors use them too.
- */
+/** Which changes of a VM's phase are failures. */
 import { isGuestFault, LIVENESS_PROBE_FAILED } from './guest-faults.ts';
 import { GUEST_PANICKED, WATCHDOG_EXPIRED } from './interruption-causes.ts';
-
-export const FAIL_ACTION = 'Fail';
-export const COMPLETE_ACTION = 'Complete';
 
 interface Phase {
   phase?: string;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { OPTIONS, scenario } from '../../test/support/fixtures/vm-scenario.ts';
+import type { Backup } from '../restic/backup.ts';
 import { findCondition } from '../util/conditions.ts';
 import { listBackupEvents } from './backup/events.ts';
-import type { Backup } from './backup/observation.ts';
 import type { FreezeRecord } from './freeze.ts';
 import { planVm } from './plan.ts';
 import type { PowerStatus } from './protocol.ts';

@@ -1,4 +1,5 @@
 /** Names, labels and annotations of the objects behind a ComputeNode. They are stored in clusters and must not change. */
+import { RESTIC_CONTAINER } from '../restic/names.ts';
 
 export const KEY_PREFIX = 'compute.holdfast.dev/';
 
@@ -55,13 +56,6 @@ export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
 
 /** Holds the node agents and the disk cleanup pods in every cluster that runs VMs. */
 export const SYSTEM_NAMESPACE = 'holdfast-vm-system';
-/** The name of the agents' ClusterRole, and of their ServiceAccount and RoleBinding in each namespace. */
-export const AGENT_ACCOUNT = 'holdfast-vm-agent';
-/**
- * The ServiceAccount of restic pods with a workload identity, and its ClusterRole. The name is fixed, so that the author of a
- * repository cannot choose another account's permissions. It is not `AGENT_ACCOUNT`, whose identity the VMs' pods would get.
- */
-export const RESTIC_ACCOUNT = 'holdfast-restic';
 export const VM_PRIORITY_CLASS = 'holdfast-vm';
 export const VM_PRIORITY_VALUE = 100_000_000;
 
@@ -73,7 +67,7 @@ export const VM_CONTAINER = 'vm';
 export const PREPARE_CONTAINER = 'prepare';
 export const DISK_CONTAINER = 'container-disk';
 /** The only container of each pod that ends after one task. */
-export const TASK_CONTAINERS = { cleanup: 'cleanup', erase: 'erase', restic: 'restic' } as const;
+export const TASK_CONTAINERS = { cleanup: 'cleanup', erase: 'erase', restic: RESTIC_CONTAINER } as const;
 
 /** The node agent's device plugin resource. It provides /dev/net/tun, and /dev/kvm and /dev/vhost-net if in use. */
 export const DEVICES_RESOURCE = `${KEY_PREFIX}devices`;

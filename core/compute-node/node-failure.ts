@@ -1,9 +1,9 @@
 /** Why a node agent is not ready, for the owners of VMs and for `holdfast doctor`. */
 
 import type { Pod } from '../../crds/kubernetes.ts';
+import { describeKill } from '../pods/container-kill.ts';
 import { isReady, isTerminating } from '../pods/predicates.ts';
 import { truncateText } from '../util/truncate.ts';
-import { describeKill } from './container-kill.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import type { NodeRuntime } from './protocol.ts';
 

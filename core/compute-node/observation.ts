@@ -8,6 +8,7 @@ import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.t
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
 import type { DrainDeadline } from '../pods/drain-cap.ts';
+import type { ResticPod } from '../restic/outcome.ts';
 import { parseJson } from '../util/parse-json.ts';
 import type { VmBackups } from './backup/side.ts';
 import type { VolumeClaim } from './disks/disk.ts';
@@ -15,14 +16,6 @@ import { reservationOf } from './migration/record.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
 import type { NodeRuntime, PowerRequest, PowerStatus } from './protocol.ts';
-import type { ResticReport } from './restic/protocol.ts';
-
-export interface ResticPod {
-  pod: Pod;
-  report?: ResticReport;
-  /** True if the pod is on a node that is not ready. */
-  isNodeDown?: boolean;
-}
 
 /** What a VM is to be restored from. Once a snapshot is pinned, `backup` is absent unless it has that snapshot. */
 export interface RestoreSource {

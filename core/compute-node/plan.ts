@@ -2,6 +2,7 @@
 
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { MAX_MESSAGE_LENGTH } from '../cause.ts';
 import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
@@ -40,7 +41,6 @@ export interface VmPlan {
   step: Step | undefined;
 }
 
-export const MAX_MESSAGE_LENGTH = 2048;
 const MAX_FAILED_NODES = 16;
 const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', 'placeVmTarget', 'recoverVm']);
 

@@ -1,52 +1,13 @@
-/** Finds the container or node that keeps a pod from running. */
+/** Finds the container that keeps a VM's pod from running. */
 
-import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
-import { IMAGE_FAILURE_REASONS } from '../pods/images.ts';
-import { describeKill } from './container-kill.ts';
+import { findStartProblem, imageOf } from '../pods/container-problems.ts';
 import { CDROM_CONTAINER } from './names.ts';
 import { ownVmPod } from './pod/own-pod.ts';
-import { imageOf } from './pod-updates.ts';
 
-const START_ERRORS = new Set([
-  'CrashLoopBackOff',
-  'CreateContainerConfigError',
-  'CreateContainerError',
-  'RunContainerError',
-]);
-
-export const explainDeadNode = ({ metadata, spec }: Pod): Cause => ({
-  reason: 'NodeUnreachable',
-  message: `Pod ${metadata.name} is on node ${spec.nodeName}, which is not ready`,
-});
-
-export function findContainerProblem(pod: Pod, containerDisk?: string): Cause | undefined {
-  const { initContainerStatuses = [], containerStatuses = [] } = ownVmPod(pod).status ?? {};
-  for (const status of [...initContainerStatuses, ...containerStatuses]) {
-    if (IMAGE_FAILURE_REASONS.has(status.state?.waiting?.reason ?? '')) {
-      const image = imageOf(pod, status.name);
-      const ofRoot = image === containerDisk ? 'spec.image.containerDisk: ' : '';
-      const field = status.name === CDROM_CONTAINER ? 'spec.cdrom.containerDisk: ' : ofRoot;
-      // The kubelet's own message alternates between the error and the backoff, which would rewrite the status each time.
-      return {
-        reason: 'ImagePullFailed',
-        message: `${field}${image} cannot be pulled. See the events of pod ${pod.metadata.name}`,
-      };
-    }
-    if (keepsFailing(status)) return { reason: 'ContainerFailed', message: describeFailure(status) };
-  }
-  return undefined;
-}
-
-/** During the restart backoff, some kubelet versions report the container as terminated instead of waiting. */
-const keepsFailing = ({ state, lastState }: ContainerStatus): boolean =>
-  START_ERRORS.has(state?.waiting?.reason ?? '') ||
-  (state?.terminated?.exitCode === 1 && lastState?.terminated?.exitCode === 1);
-
-function describeFailure({ name, state, lastState }: ContainerStatus): string {
-  const exit = state?.terminated ?? lastState?.terminated;
-  const kill = exit && describeKill(name, exit);
-  if (kill !== undefined) return kill;
-  const detail = exit === undefined ? state?.waiting?.message : (exit.message ?? `exit code ${exit.exitCode}`);
-  return `Container ${name} cannot start: ${detail?.trim()}`;
-}
+export const findContainerProblem = (pod: Pod, containerDisk?: string): Cause | undefined =>
+  findStartProblem(ownVmPod(pod), (container) => {
+    if (container === CDROM_CONTAINER) return 'spec.cdrom.containerDisk: ';
+    return imageOf(pod, container) === containerDisk ? 'spec.image.containerDisk: ' : '';
+  });

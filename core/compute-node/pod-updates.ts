@@ -2,6 +2,7 @@
 
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
+import { imageOf } from '../pods/container-problems.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { restartsSidecars } from '../pods/kubelet-features.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
@@ -147,9 +148,6 @@ function isReplacingQemu(pod: Pod): boolean {
   const [containerId, image] = (pod.metadata.annotations?.[REPLACED_ANNOTATION] ?? '').split(' ');
   return containerId === qemuContainerId(pod) && image !== imageOf(pod, VM_CONTAINER);
 }
-
-export const imageOf = ({ spec }: Pod, container: string): string | undefined =>
-  [...spec.containers, ...(spec.initContainers ?? [])].find(({ name }) => name === container)?.image;
 
 const qemuContainerId = ({ status }: Pod): string | undefined =>
   status?.containerStatuses?.find(({ name }) => name === VM_CONTAINER)?.containerID;

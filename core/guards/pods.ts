@@ -26,9 +26,10 @@ import { isTerminal } from '../hooks/phases.ts';
 import { hasWaitedTooLong, waitingSinceMsOf } from '../players/deadline.ts';
 import { FORGET_REFUSALS } from '../players/drain.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
-import { forgetAnswer } from '../pods/player-state.ts';
+import { forgetAnswer, mayHavePlayers } from '../pods/player-state.ts';
 import { hasStarted } from '../pods/predicates.ts';
 import { hasWorldLock, planWorldLock } from '../pods/world-lock.ts';
+import { DONE, earlyBackupOf, planBackupKeys } from '../restic/on-stop.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
@@ -103,10 +104,16 @@ export function planPodPatch(state: GuardState, server: GuardedPod): object | un
   const { pod } = server;
   // A passing doubt about the webhooks must not let a waiting replacement start.
   const lock = planGuardedLock(server, state.isEnforced || hasWorldLock(pod));
+  // Any other stop of an empty server comes at once, and a backup before it would only delay the one after it.
+  const backup = planBackupKeys(pod, state.guard.spec.backupOnStop, () => {
+    const { owner, deployment, runs } = server;
+    return (owner && findOwnerWish(pod, owner, deployment)) === 'Update' || (runs.length > 0 && mayHavePlayers(pod));
+  });
   return toPatch(
     pod,
-    { [GUARD_LABEL]: state.guard.metadata.name, ...lock.labels },
-    { ...planAnnotations(state, server), ...lock.annotations },
+    { [GUARD_LABEL]: state.guard.metadata.name, ...lock.labels, ...backup.labels },
+    { ...planAnnotations(state, server), ...lock.annotations, ...backup.annotations },
+    backup.finalizers,
   );
 }
 
@@ -156,22 +163,24 @@ export function planUnguard(pod: Pod, isDependency = false): object | undefined 
   );
 }
 
-function toPatch(pod: Pod, labels: Changes, annotations: Changes): object | undefined {
+function toPatch(pod: Pod, labels: Changes, annotations: Changes, finalizers?: string[]): object | undefined {
   const differs = (changes: Changes, stored: Record<string, string> = {}): boolean =>
     Object.entries(changes).some(([key, value]) => (stored[key] ?? null) !== value);
   const isChanged = differs(labels, pod.metadata.labels) || differs(annotations, pod.metadata.annotations);
-  return isChanged ? { metadata: { ...preconditions(pod), labels, annotations } } : undefined;
+  return isChanged || finalizers
+    ? { metadata: { ...preconditions(pod), labels, annotations, ...(finalizers && { finalizers }) } }
+    : undefined;
 }
 
 /**
  * A controller retries a refused deletion with a backoff of up to 1,000 s, but at once if any of its pods changes. So the
- * value changes with the time, with each result, at the deadline, when a replacement starts, and when another save has ended.
+ * value changes with the time, with each result, at the deadline, when a replacement starts, and when another save or its backup has ended.
  */
 function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): string | undefined {
   const isWanted = ({ pod, owner }: GuardedPod): boolean => owner !== undefined && Boolean(findOwnerWish(pod, owner));
   if (!isWanted(server)) return undefined;
   const first = servers.find((each) => each.owner?.metadata.uid === server.owner?.metadata.uid && isWanted(each));
-  if (server !== first && server.runs.length === 0) return undefined;
+  if (server !== first && server.runs.length === 0 && earlyBackupOf(server.pod) !== DONE) return undefined;
   const results = server.runs.filter(({ status }) => isTerminal(status?.phase)).map(({ metadata }) => metadata.uid);
   const started = servers.filter(({ pod }) => hasStarted(pod)).length;
   const overdue = server.runs.map(
@@ -183,6 +192,7 @@ function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): stri
       started,
       ...overdue,
       ...results,
+      ...(earlyBackupOf(server.pod) === DONE ? ['backed-up'] : []),
       ...(guard && holdsUpdates(guard) ? ['held'] : []),
     ].join(),
   );

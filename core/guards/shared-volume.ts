@@ -10,7 +10,7 @@ import { isDeletedWithPods } from '../admission/requests.ts';
 import { draftPod } from '../admission/start-wait.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
 import { deploymentNameOf, revisionOf } from '../deployment/replica-sets.ts';
-import { hasRunningContainer, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { awaitsBackup, hasRunningContainer, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { hasWorldLock, listLockedWorlds, planWorldLock } from '../pods/world-lock.ts';
 import { describeWorld, isSameWorld, listWorlds, type World } from '../pods/worlds.ts';
 import { findCondition } from '../util/conditions.ts';
@@ -27,7 +27,7 @@ export const hasOwnWorld = ({ pod, deployment }: Server): boolean =>
 /** A canary runs beside the stable pod by design, and a pod on a dead node never finishes terminating. */
 function listOwnWorlds(server: Server): World[] {
   const { pod, owner, deployment, node } = server;
-  if (isTerminating(pod) && node !== undefined && !isNodeReady(node)) return [];
+  if (isTerminating(pod) && !awaitsBackup(pod) && node !== undefined && !isNodeReady(node)) return [];
   const worlds = listWorlds(pod.spec);
   // The claims of a StatefulSet's templates end with the pod's name.
   if (owner !== undefined && isStatefulSet(owner))

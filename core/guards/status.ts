@@ -26,7 +26,7 @@ import { stampConditions } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
-import { DRAINED_CONDITION, START_CONDITION } from '../workload/status/leader-conditions.ts';
+import { BACKUP_CONDITION, DRAINED_CONDITION, START_CONDITION } from '../workload/status/leader-conditions.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
 import { describeHalt, type GuardSaves } from './saves.ts';
 import { asWorkload } from './select.ts';
@@ -49,6 +49,7 @@ export interface GuardSurroundings {
   missingDependency?: number;
   startWait?: StartWait;
   drainedWorlds?: Cause;
+  backupFailure?: Cause;
   saves?: GuardSaves;
   terminating?: readonly Pod[];
 }
@@ -62,7 +63,12 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
     .sort((a, b) => Number(Boolean(b.waiting)) - Number(Boolean(a.waiting)) || a.pod.localeCompare(b.pod));
   const { lostSave } = around.saves ?? {};
   const halts = lostSave ? [{ reason: lostSave.reason, message: describeHalt(guard, lostSave.message) }] : [];
-  const findings = [...listGaps(state, around), ...halts, ...listStalls(state, around, servers)];
+  const findings = [
+    ...listGaps(state, around),
+    ...halts,
+    ...listStalls(state, around, servers),
+    ...(around.backupFailure ? [around.backupFailure] : []),
+  ];
   const [first] = findings;
   const attention = first && { ...first, message: findings.map(({ message }) => message).join(' ') };
   const counts = servers.flatMap(({ players }) => players ?? []);
@@ -80,8 +86,12 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   };
 }
 
-const describeWorlds = ({ startWait, drainedWorlds }: GuardSurroundings): Condition[] =>
-  Object.entries({ [START_CONDITION]: startWait, [DRAINED_CONDITION]: drainedWorlds }).flatMap(([type, cause]) =>
+const describeWorlds = ({ startWait, drainedWorlds, backupFailure }: GuardSurroundings): Condition[] =>
+  Object.entries({
+    [START_CONDITION]: startWait,
+    [DRAINED_CONDITION]: drainedWorlds,
+    [BACKUP_CONDITION]: backupFailure,
+  }).flatMap(([type, cause]) =>
     cause ? { type, status: 'True', reason: cause.reason, message: formatStatusMessage(cause.message) } : [],
   );
 

@@ -44,7 +44,13 @@ export const CAUSE_ANNOTATION = 'holdfast.dev/cause';
 
 /** Values of the label `hookrun-type`. */
 export type HookRunType =
-  'canary-step' | 'pre-delete-step' | 'pre-inplace-step' | 'post-inplace-step' | 'release-stage' | 'countdown';
+  | 'canary-step'
+  | 'pre-delete-step'
+  | 'pre-inplace-step'
+  | 'post-inplace-step'
+  | 'release-stage'
+  | 'countdown'
+  | 'backup';
 
 /** Determines the name and labels of a run. `gate` denotes a lifecycle hook. */
 export type HookRunPurpose =
@@ -52,6 +58,7 @@ export type HookRunPurpose =
   | { type: 'background'; revision: string; attempt: number }
   | { type: 'release'; name: string; attempt: number }
   | { type: 'countdown'; name: string; podUid: string }
+  | { type: 'backup'; name: string; podUid: string }
   | {
       type: 'gate';
       gate: LifecycleHookType;
@@ -167,7 +174,8 @@ function assemble(options: BuildHookRunOptions, args: GivenArgument[], dropped: 
 function buildLabels(purpose: HookRunPurpose): Record<string, string> {
   if (purpose.type === 'release')
     return { [HOOK_RUN_TYPE_LABEL]: 'release-stage', [ATTEMPT_LABEL]: String(purpose.attempt) };
-  if (purpose.type === 'countdown') return { [HOOK_RUN_TYPE_LABEL]: 'countdown', [POD_UID_LABEL]: purpose.podUid };
+  if (purpose.type === 'countdown' || purpose.type === 'backup')
+    return { [HOOK_RUN_TYPE_LABEL]: purpose.type, [POD_UID_LABEL]: purpose.podUid };
   if (purpose.type !== 'gate') {
     return {
       [HOOK_RUN_TYPE_LABEL]: 'canary-step',

@@ -1,8 +1,8 @@
 /** Builds the message for an occurrence from the event and the object that it is about. */
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
-import { SCHEDULE_LABEL } from '../compute-node/restic/listed.ts';
 import { readAttention } from '../outcome/attention.ts';
 import { toSummary } from '../outcome/waiting.ts';
+import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import { boundCommand, holdfastCommand } from '../rollout/command-text.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';

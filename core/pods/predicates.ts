@@ -1,5 +1,6 @@
 /** Pod predicates and accessors shared by the planners. */
 
+import { BACKUP_ON_STOP } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -33,6 +34,9 @@ export const deletionRequestedAtMs = ({ metadata }: Pod): number =>
 
 /** Whether the pod will never run again. */
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Failed' || pod.status?.phase === 'Succeeded';
+
+/** Such a pod stays after its end, until its claims are backed up. See core/restic/on-stop.ts. */
+export const awaitsBackup = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(BACKUP_ON_STOP) === true;
 
 export const isActive = (pod: Pod): boolean => !isTerminating(pod) && !isTerminal(pod);
 

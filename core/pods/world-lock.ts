@@ -18,7 +18,7 @@ import { classifyContainers } from './game-containers.ts';
 import { listPinnedKeys, mayRunOn, NODE_NAME_FIELD, type NodeValues, valuesOfNode } from './node-pins.ts';
 import { ownSpecOf } from './own-containers.ts';
 import { splitImage } from './pinned-images.ts';
-import { isTerminal, isTerminating } from './predicates.ts';
+import { awaitsBackup, isTerminal, isTerminating } from './predicates.ts';
 import { listWorlds, listWritableMounts, type World, worldKey, worldsOf } from './worlds.ts';
 
 /** A pod, or a template with the volumes that its pod would get. */
@@ -40,7 +40,7 @@ export const takeoverEndMs = ({ metadata }: KubernetesObject): number =>
   (parseTimestampMs(metadata.creationTimestamp) || 0) + TAKEOVER_MS;
 
 export const hasWorldLock = (pod: Pod): boolean =>
-  SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && !isTerminal(pod);
+  SHARED_VOLUME_LABEL in (pod.metadata.labels ?? {}) && (!isTerminal(pod) || awaitsBackup(pod));
 
 /** Nobody has to act for its lock to end. An orphan keeps its label, but nothing removes it any more. */
 export const isLeaving = (pod: Pod): boolean =>

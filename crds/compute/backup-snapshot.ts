@@ -1,9 +1,11 @@
 /** What a ComputeNodeBackup shows of its restic snapshot. */
+
 import { z } from 'zod';
 import { MAX_LINEAGE } from '../api.ts';
 import { timestamp } from '../primitives.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 import { dnsName, matching } from './rules.ts';
+import { worldSchema } from './world-backup.ts';
 
 const name = z.string().max(253);
 
@@ -32,7 +34,7 @@ const periodSchema = z.object({
 
 export const lineageSchema = z.array(periodSchema).max(MAX_LINEAGE);
 
-const vmSchema = z.object({
+export const vmSchema = z.object({
   namespace: name.describe('Namespace of the ComputeNode.'),
   name: dnsName.describe('Its name.'),
   uuid: name.describe('Its UUID.'),
@@ -67,8 +69,9 @@ const fileSchema = z.object({
 
 export const backupSnapshotSchema = z.object({
   id: resticId.describe("restic's ID of the snapshot."),
-  takenAt: timestamp.describe('The point in time at which all disks were captured.'),
-  vm: vmSchema.describe('What is needed to create the VM again.'),
+  takenAt: timestamp.describe('The point in time at which all disks were captured, or the copy of a claim began.'),
+  vm: vmSchema.optional().describe('What is needed to create the VM again. Absent for a claim.'),
+  world: worldSchema.optional().describe('The claim, and the server that ran on it. Absent for a VM.'),
   files: z
     .array(fileSchema)
     .max(MAX_DATA_DISKS + 2)
@@ -77,6 +80,7 @@ export const backupSnapshotSchema = z.object({
 });
 
 export type BackupSnapshotStatus = z.infer<typeof backupSnapshotSchema>;
+export type VmSnapshotStatus = BackupSnapshotStatus & { vm: RecordedVm };
 export type DiskPeriod = z.infer<typeof periodSchema>;
 export type RecordedVm = z.infer<typeof vmSchema>;
 export type RecordedVolumeClaim = z.infer<typeof claimSchema>;

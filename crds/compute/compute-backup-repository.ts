@@ -125,7 +125,7 @@ const statusSchema = z
     observedGeneration: -1,
     phase: 'Pending',
     reason: 'WaitingForController',
-    message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
+    message: 'Waiting for the controller',
   });
 
 export type RepositoryStatus = z.infer<typeof statusSchema>;

@@ -1,4 +1,5 @@
 /** The ComputeBackupSchedule schema. */
+
 import { z } from 'zod';
 import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_SCHEDULE, COMPUTE_GROUP } from '../api.ts';
 import { conditionSchema } from '../condition.ts';
@@ -7,6 +8,7 @@ import { count, listByKey, timestamp } from '../primitives.ts';
 import { withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
 import { dnsName } from './rules.ts';
+import { backupHooksSchema } from './world-backup.ts';
 
 const periods = (unit: string): z.ZodOptional<z.ZodInt32> =>
   z
@@ -36,7 +38,15 @@ const specSchema = z.object({
   repository: dnsName.describe('Name of a ComputeBackupRepository in this namespace.'),
   selector: selectorShape
     .optional()
-    .describe('Selects ComputeNodes of this namespace by their labels. Defaults to all.'),
+    .describe(
+      'Selects ComputeNodes of this namespace by their labels. Defaults to all, or with `claimSelector` to none.',
+    ),
+  claimSelector: selectorShape
+    .optional()
+    .describe(
+      'Selects PersistentVolumeClaims of this namespace by their labels, also those without a pod. `{}` selects all.',
+    ),
+  hooks: backupHooksSchema.optional().describe('The `hooks` of each backup of a claim.'),
   cron: z
     .string()
     .min(1)
@@ -45,14 +55,15 @@ const specSchema = z.object({
   timeZone: z.string().min(1).max(64).default('UTC').describe('An IANA name, such as `Europe/Berlin`.'),
   keep: retentionSchema
     .optional()
-    .describe("Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays."),
-  storageClassName: dnsName.optional().describe('The `storageClassName` of each backup.'),
+    .describe('Which backups of each VM or claim stay. Defaults to all. The newest good one always stays.'),
+  storageClassName: dnsName.optional().describe('The `storageClassName` of each backup of a VM.'),
 });
 
 const statusSchema = z
   .object({
     observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
     computeNodes: count.optional().describe('The number of ComputeNodes that the selector matches.'),
+    claims: count.optional().describe('The number of claims that `claimSelector` matches.'),
     lastRunAt: timestamp.optional().describe('The due time of the latest run. Its backups have their own status.'),
     lastRetryAt: timestamp.optional().describe('When the schedule last created a backup in place of a failed one.'),
     nextRunAt: timestamp.optional().describe('The next due time. Absent while the schedule cannot run.'),
@@ -81,7 +92,7 @@ export const computeBackupScheduleDefinition: KindDefinition = {
   ...COMPUTE_BACKUP_SCHEDULE,
   group: COMPUTE_GROUP,
   description:
-    'ComputeBackupSchedule backs up VMs to a repository at set times, and removes their old backups. Deleting it keeps the backups.',
+    'ComputeBackupSchedule backs up VMs or claims to a repository at set times, and removes their old backups. Deleting it keeps the backups.',
   // The name is the value of a label.
   maxNameLength: 63,
   spec: specSchema,
@@ -93,6 +104,7 @@ export const computeBackupScheduleDefinition: KindDefinition = {
     { name: 'READY', type: 'string', jsonPath: `${READY}.status` },
     { name: 'REASON', type: 'string', jsonPath: `${READY}.reason` },
     { name: 'VMS', type: 'integer', jsonPath: '.status.computeNodes' },
+    { name: 'CLAIMS', type: 'integer', jsonPath: '.status.claims' },
     { name: 'LAST_RUN', type: 'date', jsonPath: '.status.lastRunAt' },
     { name: 'NEXT_RUN', type: 'string', jsonPath: '.status.nextRunAt' },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },

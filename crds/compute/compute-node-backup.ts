@@ -1,25 +1,38 @@
 /** The ComputeNodeBackup schema. The status is also the controller's durable record of the backup. */
+
 import { z } from 'zod';
-import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE_BACKUP } from '../api.ts';
+import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE_BACKUP, LOCK_LABEL } from '../api.ts';
 import { conditionSchema } from '../condition.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
-import { withRules } from '../rule.ts';
-import { backupSnapshotSchema, resticId } from './backup-snapshot.ts';
+import { type Rule, withRules } from '../rule.ts';
+import { backupSnapshotSchema, resticId, vmSchema } from './backup-snapshot.ts';
 import { stepErrorSchema } from './compute-node-status.ts';
 import { consistencySchema } from './guest-agent.ts';
 import { transferProgressSchema } from './migration.ts';
 import { dnsName, immutable } from './rules.ts';
+import {
+  atStopSchema,
+  backupHooksSchema,
+  holdSchema,
+  serverSchema,
+  stopSchema,
+  worldRestoreSchema,
+  worldRestoreStatusSchema,
+} from './world-backup.ts';
 
 const name = z.string().max(253);
 const message = z.string().max(4096);
 
 const specFields = {
-  computeNode: dnsName.describe('Name of the running or stopped ComputeNode in this namespace. Immutable.'),
+  computeNode: dnsName.optional().describe('Name of the running or stopped ComputeNode in this namespace. Immutable.'),
+  claim: dnsName
+    .optional()
+    .describe('Instead of `computeNode`: a PersistentVolumeClaim in this namespace, with all its files. Immutable.'),
   repository: dnsName
     .optional()
     .describe(
-      'A ComputeBackupRepository in this namespace, in which to store the whole VM. If absent, the root disk is backed up to a PersistentVolumeClaim, and the backup fails unless the VM excludes all its data disks. Immutable.',
+      'A ComputeBackupRepository in this namespace, in which to store the claim or the whole VM. If absent, the root disk is backed up to a PersistentVolumeClaim, and the backup fails unless the VM excludes all its data disks. Immutable.',
     ),
   snapshot: resticId
     .optional()
@@ -31,29 +44,64 @@ const specFields = {
     .describe(
       "StorageClass of the backup's claim, or with `repository` of the temporary claim that stages the disks. Defaults to the default of the VM's cluster. Immutable.",
     ),
+  hooks: backupHooksSchema.optional().describe('Run around the copy, if a server runs on the claim. Immutable.'),
+  stop: stopSchema
+    .optional()
+    .describe(
+      `Stops the claim's servers first, once their players have left. It needs the label \`${LOCK_LABEL}: all\`, which keeps new pods off the claim. Immutable.`,
+    ),
+  restore: worldRestoreSchema
+    .optional()
+    .describe('Restores another backup to the claim afterwards, as `holdfast restore` does. Immutable.'),
+  atStop: atStopSchema.optional().describe('Set by Holdfast on the backups of `backupOnStop`. Immutable.'),
 };
 
-const specSchema = withRules(z.object(specFields), [
+const specShape = z.object(specFields);
+type BackupSpec = z.infer<typeof specShape>;
+
+const requires = (field: keyof BackupSpec, needed: keyof BackupSpec): Rule<BackupSpec> => ({
+  cel: `!has(self.${field}) || has(self.${needed})`,
+  message: `The field ${field} requires ${needed}.`,
+  reason: 'FieldValueRequired',
+  fieldPath: `.${needed}`,
+  isValid: (spec) => spec[field] === undefined || spec[needed] !== undefined,
+});
+
+const excludes = (field: keyof BackupSpec, other: keyof BackupSpec): Rule<BackupSpec> => ({
+  cel: `!has(self.${field}) || !has(self.${other})`,
+  message: `The field ${field} cannot be combined with ${other}.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (spec) => spec[field] === undefined || spec[other] === undefined,
+});
+
+const specSchema = withRules(specShape, [
   {
-    cel: '!has(self.snapshot) || has(self.repository)',
-    message: 'A snapshot requires a repository.',
+    cel: 'has(self.computeNode) != has(self.claim)',
+    message: 'Set either computeNode or claim.',
     reason: 'FieldValueRequired',
-    fieldPath: '.repository',
-    isValid: ({ snapshot, repository }) => snapshot === undefined || repository !== undefined,
+    isValid: ({ computeNode, claim }) => (computeNode === undefined) !== (claim === undefined),
   },
+  ...(['snapshot', 'claim'] as const).map((field) => requires(field, 'repository')),
+  ...(['hooks', 'stop', 'atStop'] as const).map((field) => requires(field, 'claim')),
+  requires('restore', 'stop'),
+  ...(['hooks', 'atStop', 'snapshot'] as const).map((field) => excludes(field, 'stop')),
+  excludes('storageClassName', 'claim'),
   ...Object.keys(specFields).map(immutable),
 ]);
 
 const sourceSchema = z.object({
   uuid: name.describe('Its UUID. As `spec.uuid` of a new VM, it makes cloud-init see the same instance.'),
   mac: name.describe('Its MAC address, for `spec.network.mac`.'),
-  skippedDataDisks: backupSnapshotSchema.shape.vm.shape.skippedDataDisks,
+  skippedDataDisks: vmSchema.shape.skippedDataDisks,
 });
 
 const transferSchema = z.object({
   id: name.describe('Identifies this attempt.'),
-  computeNode: name.describe('The ComputeNode that is backed up, or that is restored if the backup is complete.'),
-  computeNodeUid: name.describe('Its UID.'),
+  computeNode: name
+    .optional()
+    .describe('The ComputeNode that is backed up, or that is restored if the backup is complete.'),
+  computeNodeUid: name.optional().describe('Its UID.'),
   stage: z
     .enum(['Creating', 'Starting', 'Offered', 'Admitted', 'Copying', 'Sent'])
     .describe(
@@ -89,10 +137,10 @@ const statusSchema = z
   .object({
     observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
     phase: z
-      .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Unknown', 'Terminating'])
+      .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Unknown', 'Skipped', 'Terminating'])
       .optional()
       .describe(
-        'A `Failed` backup stays so, but a schedule may create another. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read.',
+        'A `Failed` backup stays so, but a schedule may create another. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read. `Skipped` if a restore had no files to back up first.',
       ),
     reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
     message: message.optional().describe('Human-readable cause of the phase.'),
@@ -124,6 +172,15 @@ const statusSchema = z
       .describe('When this backup found damaged data in its repository. The repository then verifies all backups.'),
     pauseMs: count.optional().describe('How long the guest was paused for a backup to a repository.'),
     ...consistencySchema.partial().shape,
+    consistency: z
+      .enum([...consistencySchema.shape.consistency.options, 'Held', 'Running'])
+      .optional()
+      .describe(
+        `${consistencySchema.shape.consistency.description} For a claim: \`Stopped\` if no pod could write to it, \`Held\` between the hooks, and otherwise \`Running\`.`,
+      ),
+    server: serverSchema.optional().describe('The server of the claim.'),
+    hold: holdSchema.optional().describe('Set from the start of `spec.hooks.before` until `after` has succeeded.'),
+    restore: worldRestoreStatusSchema.optional().describe('How far `spec.restore` is.'),
     cluster: name.optional().describe('Name of the ComputeCluster that has the claim or the restic pod, or `local`.'),
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
@@ -147,14 +204,14 @@ const statusSchema = z
       .max(8)
       .optional()
       .describe(
-        '`Ready` while a VM can be restored from the backup, `Stalled` if it has failed or is lost, and `SharesNode` while its claim is on the same node as the disk.',
+        '`Ready` while the backup can be restored, `Stalled` if it has failed or is lost, `Restored` for `spec.restore`, `HookFailing` while `spec.hooks.after` fails, and `SharesNode` while its claim is on the same node as the disk.',
       ),
   })
   .default({
     observedGeneration: -1,
     phase: 'Pending',
     reason: 'WaitingForController',
-    message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
+    message: 'Waiting for the controller. For a VM, that needs --vms (chart value vm.enabled)',
   });
 
 /** What the claim of a completed backup carries, so that an object without its status can find the backup again. */
@@ -170,7 +227,7 @@ export type BackupTransfer = z.infer<typeof transferSchema>;
 export type FailedRestore = z.infer<typeof failedRestoreSchema>;
 export type ComputeNodeBackup = CustomResource<
   typeof COMPUTE_NODE_BACKUP.kind,
-  z.infer<typeof specSchema>,
+  BackupSpec,
   BackupStatus,
   typeof COMPUTE_API_VERSION
 >;
@@ -179,7 +236,7 @@ export const computeNodeBackupDefinition: KindDefinition = {
   ...COMPUTE_NODE_BACKUP,
   group: COMPUTE_GROUP,
   description:
-    'ComputeNodeBackup is a copy of a ComputeNode as of one instant. It fails unless it gets every disk that the VM does not exclude. The data of a backup in a repository stays when the object is deleted. Any other backup can store only the root disk, in a PersistentVolumeClaim that is deleted with the object.',
+    'ComputeNodeBackup is a copy of a claim, or of a ComputeNode as of one instant. It fails unless it gets every file, or every disk that the VM does not exclude. The data of a backup in a repository stays when the object is deleted. Any other backup can store only the root disk, in a PersistentVolumeClaim that is deleted with the object.',
   // The name is the value of a label.
   maxNameLength: 63,
   spec: specSchema,
@@ -187,6 +244,7 @@ export const computeNodeBackupDefinition: KindDefinition = {
   hasScale: false,
   columns: [
     { name: 'VM', type: 'string', jsonPath: '.spec.computeNode' },
+    { name: 'CLAIM', type: 'string', jsonPath: '.spec.claim' },
     { name: 'PHASE', type: 'string', jsonPath: '.status.phase' },
     { name: 'REASON', type: 'string', jsonPath: '.status.reason' },
     { name: 'SIZE_GIB', type: 'integer', jsonPath: '.status.sizeGiB' },

@@ -1,7 +1,7 @@
 /** What the status of a ComputeNode records about a restore from a repository. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
-import { backupSnapshotSchema, lineageSchema } from './backup-snapshot.ts';
+import { backupSnapshotSchema, lineageSchema, vmSchema } from './backup-snapshot.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 
 const name = z.string().max(253);
@@ -32,7 +32,7 @@ export const restoreSchema = z.object({
   repository: name.describe('Name of its ComputeBackupRepository.'),
   snapshot: name.describe("restic's ID of its snapshot."),
   takenAt: backupSnapshotSchema.shape.takenAt,
-  source: backupSnapshotSchema.shape.vm
+  source: vmSchema
     .pick({ namespace: true, name: true, uuid: true, hasUserData: true })
     .describe('The VM that was backed up.'),
   files: backupSnapshotSchema.shape.files,

@@ -95,7 +95,7 @@ spec:
                 observedGeneration: -1
                 phase: Pending
                 reason: WaitingForController
-                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+                message: Waiting for the controller
               type: object
               properties:
                 observedGeneration:

@@ -33,6 +33,9 @@ spec:
         - name: VMS
           type: integer
           jsonPath: .status.computeNodes
+        - name: CLAIMS
+          type: integer
+          jsonPath: .status.claims
         - name: LAST_RUN
           type: date
           jsonPath: .status.lastRunAt
@@ -50,7 +53,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: ComputeBackupSchedule backs up VMs to a repository at set times, and removes their old backups. Deleting it keeps the backups.
+          description: ComputeBackupSchedule backs up VMs or claims to a repository at set times, and removes their old backups. Deleting it keeps the backups.
           type: object
           required:
             - spec
@@ -81,7 +84,7 @@ spec:
                       reason: FieldValueInvalid
                   description: Name of a ComputeBackupRepository in this namespace.
                 selector:
-                  description: Selects ComputeNodes of this namespace by their labels. Defaults to all.
+                  description: Selects ComputeNodes of this namespace by their labels. Defaults to all, or with `claimSelector` to none.
                   type: object
                   properties:
                     matchLabels:
@@ -143,6 +146,157 @@ spec:
                                 - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
                                   message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
                                   reason: FieldValueInvalid
+                claimSelector:
+                  description: Selects PersistentVolumeClaims of this namespace by their labels, also those without a pod. `{}` selects all.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that a pod must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        default: ""
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                    matchExpressions:
+                      description: Label requirements that a pod must all meet, in addition to `matchLabels`.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                          - operator
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: In and NotIn need values; Exists and DoesNotExist take none.
+                            reason: FieldValueInvalid
+                            fieldPath: .values
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                reason: FieldValueInvalid
+                            description: The label key that the requirement applies to.
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                          values:
+                            description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                  message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                  reason: FieldValueInvalid
+                hooks:
+                  description: The `hooks` of each backup of a claim.
+                  type: object
+                  properties:
+                    before:
+                      description: Makes the game save and then stop writing. If it fails, so does the backup.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                    after:
+                      description: Undoes `before`. It runs whatever has failed, and is repeated until it succeeds or the game ends.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
                 cron:
                   type: string
                   minLength: 1
@@ -155,7 +309,7 @@ spec:
                   minLength: 1
                   maxLength: 64
                 keep:
-                  description: Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays.
+                  description: Which backups of each VM or claim stay. Defaults to all. The newest good one always stays.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.last) || has(self.daily) || has(self.weekly) || has(self.monthly)
@@ -187,7 +341,7 @@ spec:
                       maximum: 1000
                       format: int32
                 storageClassName:
-                  description: The `storageClassName` of each backup.
+                  description: The `storageClassName` of each backup of a VM.
                   type: string
                   maxLength: 253
                   x-kubernetes-validations:
@@ -207,6 +361,12 @@ spec:
                   format: int64
                 computeNodes:
                   description: The number of ComputeNodes that the selector matches.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                claims:
+                  description: The number of claims that `claimSelector` matches.
                   type: integer
                   minimum: 0
                   maximum: 2147483647

@@ -2834,7 +2834,7 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
-                      description: The point in time at which all disks were captured.
+                      description: The point in time at which all disks were captured, or the copy of a claim began.
                     source:
                       type: object
                       required:
@@ -3642,7 +3642,7 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: The point in time at which all disks were captured.
+                              description: The point in time at which all disks were captured, or the copy of a claim began.
                             source:
                               type: object
                               required:

@@ -1364,6 +1364,14 @@ spec:
                     retry:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
+                backupOnStop:
+                  description: A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and no other version starts on them without that backup. Updates recreate such pods.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 revisionHistoryLimit:
                   description: Number of unused ControllerRevisions to keep for rollback. Defaults to 10.
                   type: integer

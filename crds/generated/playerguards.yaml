@@ -399,6 +399,14 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                backupOnStop:
+                  description: A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and no other version starts on them without that backup. Updates recreate such pods.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 dependencies:
                   description: Other pods that the players need, such as a router or a tunnel. Their stops wait until the servers are empty.
                   minItems: 1
@@ -472,7 +480,7 @@ spec:
                   minimum: -1
                   format: int64
                 conditions:
-                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload."
+                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload."
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

@@ -2,8 +2,9 @@
  * The admission policies for a namespace with host ports or VMs: the Pod Security level `baseline` of Kubernetes 1.37,
  * plus those. Pod Security admission cannot exempt a single control or pod, so these take its place.
  */
-import { AGENT_ACCOUNT, PREPARE_CONTAINER, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import { PREPARE_CONTAINER, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import { ALLOWED_HOST_PORTS_LABEL, BASELINE_POLICY, ENFORCE_LABEL } from '../../core/pods/pod-security.ts';
+import { AGENT_ACCOUNT } from '../../core/restic/names.ts';
 import { API_GROUP, API_VERSION_NAME, FIELD_MANAGER } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { policyObjects } from './objects.ts';

@@ -1,7 +1,6 @@
 /** The node agent's DaemonSet, for both `holdfast install` and the chart. */
 import { basename, posix } from 'node:path';
 import {
-  AGENT_ACCOUNT,
   AGENT_CONTAINER,
   DISK_ROOT,
   NODE_AGENT_LABEL,
@@ -22,6 +21,7 @@ import { VM_USER } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_INIT_CAPABILITIES } from '../../core/compute-node/pod-network.ts';
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { MESH_OPT_OUT } from '../../core/pods/mesh.ts';
+import { AGENT_ACCOUNT } from '../../core/restic/names.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { object } from './objects.ts';
 import { RBAC_GROUP } from './rbac.ts';

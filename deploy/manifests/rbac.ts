@@ -1,15 +1,20 @@
 /** The controller's least-privilege RBAC permissions. The source of deploy/rbac.yaml and the chart's rules. */
+
 import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
 import { BCS_LOCKS } from '../../core/installation/confinement.ts';
 import { PROTECTION_ROLE } from '../../core/protection/budget.ts';
+import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../../core/restic/names.ts';
 import {
   AGONES_SDK_ACCOUNT,
   API_GROUP,
   CLAIM_POLICY,
   COMMAND,
   COMMAND_POLICY,
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
   COMPUTE_GROUP,
   COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
   GAME_DEPLOYMENT,
   GAME_STATEFUL_SET,
   HOLDFAST_GROUP,
@@ -142,6 +147,34 @@ export const RULES: PolicyRule[] = [
   ...BCS_LOCK_RULES,
 ];
 
+/** Each has a ClusterRole of its name, and all are limited by the policy in agents.ts. */
+export const AGENT_ACCOUNTS = [AGENT_ACCOUNT, RESTIC_ACCOUNT];
+
+/** For those accounts in the namespace of each VM or repository. */
+export const AGENT_ACCOUNT_RULES: PolicyRule[] = [
+  rule('', ['serviceaccounts'], ['create']),
+  rule(RBAC_GROUP, ['rolebindings'], ['create']),
+  { ...rule(RBAC_GROUP, ['clusterroles'], ['bind']), resourceNames: AGENT_ACCOUNTS },
+];
+
+export const BACKUP_KINDS = [COMPUTE_NODE_BACKUP, COMPUTE_BACKUP_REPOSITORY, COMPUTE_BACKUP_SCHEDULE].map(
+  ({ plural }) => plural,
+);
+
+export const BACKUP_RULES: PolicyRule[] = [
+  rule(COMPUTE_GROUP, BACKUP_KINDS, WATCH),
+  rule(
+    COMPUTE_GROUP,
+    BACKUP_KINDS.map((plural) => `${plural}/status`),
+    ['update', 'patch'],
+  ),
+  // For stops and schedules, for locks and finalizers, and for the snapshots that a repository gains and loses.
+  rule(COMPUTE_GROUP, [COMPUTE_NODE_BACKUP.plural], ['create', 'patch', 'delete']),
+  // A restic pod gets its task and the repository's credentials in a Secret that it owns.
+  rule('', ['secrets'], ['create']),
+  ...AGENT_ACCOUNT_RULES,
+];
+
 /** For the hook provider `job`. */
 export const JOB_HOOK_RULES: PolicyRule[] = [rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete'])];
 
@@ -177,6 +210,7 @@ export function rbacObjects({ jobHooks = false, agonesSdk = true } = {}): Kubern
     object('v1', 'Namespace', { name: NAMESPACE }),
     object('v1', 'ServiceAccount', { name: NAME, namespace: NAMESPACE }),
     ...boundRole(NAME, [...RULES, ...(jobHooks ? JOB_HOOK_RULES : []), ...(agonesSdk ? AGONES_SDK_RULES : [])]),
+    ...boundRole(`${NAME}-backups`, BACKUP_RULES),
     object(`${RBAC_GROUP}/v1`, 'Role', election, { rules: LEADER_ELECTION_RULES }),
     object(`${RBAC_GROUP}/v1`, 'RoleBinding', election, { roleRef, subjects }),
   ];

@@ -28,6 +28,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { CONNECT_VERB } from '../../crds/release/constants.ts';
 import { object } from './objects.ts';
 import {
+  BACKUP_KINDS,
   type PolicyRule,
   RBAC_GROUP,
   RELEASE_MEMBER_RULES,
@@ -110,6 +111,7 @@ export const userRoleObjects = (): KubernetesObject[] => [
   clusterRole('holdfast-edit', EDIT_RULES, ['edit', 'admin']),
   clusterRole('holdfast-admin', ADMIN_RULES, ['admin']),
   clusterRole('holdfast-hook-author', HOOK_AUTHOR_RULES, []),
+  clusterRole('holdfast-backup-author', [rule(COMPUTE_GROUP, BACKUP_KINDS, [...WATCH, ...WRITE])], []),
   clusterRole(LEASE_READER, LEASE_READER_RULES, []),
 ];
 

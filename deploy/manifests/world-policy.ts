@@ -6,7 +6,12 @@ import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { NODE_NAME_FIELD } from '../../core/pods/node-pins.ts';
 import { REGISTRY } from '../../core/pods/world-lock.ts';
 import { INSTANCE_ID_LABEL, POD_ORDINAL_LABEL } from '../../core/well-known-keys.ts';
-import { LOCKED_WORLDS_ANNOTATION, SHARED_VOLUME_LABEL, SHARES_WORLDS_ANNOTATION } from '../../crds/api.ts';
+import {
+  BACKUP_ON_STOP,
+  LOCKED_WORLDS_ANNOTATION,
+  SHARED_VOLUME_LABEL,
+  SHARES_WORLDS_ANNOTATION,
+} from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { annotationOf, OUTSIDE_SYSTEM, policyObjects } from './objects.ts';
 
@@ -17,6 +22,7 @@ const deploymentsOf = (pod: string): string =>
 const join = (object: string, ...fields: string[]): string =>
   `(${fields.map((field) => `dyn(${object}.?${field}.orValue([]))`).join(' + ')})`;
 
+const AWAITS_BACKUP = `"${BACKUP_ON_STOP}" in params.metadata.?finalizers.orValue([])`;
 const HAS_ENDED = 'params.status.phase in ["Succeeded", "Failed"]';
 /** The node controller marks the pods of a lost node as unready. Unlike a kubelet, it gives no reason. */
 const IS_LOST =
@@ -81,7 +87,7 @@ export const worldPolicyObjects = (): KubernetesObject[] =>
           name: 'may-be-a-server',
           expression: `!request.dryRun && ${ownersOf('object')}.exists(o, o.kind in ["ReplicaSet", "StatefulSet"])`,
         },
-        { name: 'lock-holds', expression: `!(${HAS_ENDED} || ${IS_LOST})` },
+        { name: 'lock-holds', expression: `${AWAITS_BACKUP} || !(${HAS_ENDED} || ${IS_LOST})` },
       ],
       variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
       validations: [

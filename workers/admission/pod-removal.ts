@@ -18,6 +18,7 @@ import { describeDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
 import { hasRunningContainer, isActive, isNodeReady } from '../../core/pods/predicates.ts';
 import { hasWorld } from '../../core/pods/worlds.ts';
+import { findBackupHold } from '../../core/restic/on-stop.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
@@ -132,7 +133,7 @@ export async function reviewRemoval(
   const isWorldByOwner = own !== undefined && isByOwner && !stored && !stop.isForced && hasWorld(pod);
   const deployment = isWorldByOwner ? await readDeployment(client, owner, signal) : undefined;
   const isUpdate = isWorldByOwner && findOwnerWish(pod, owner, deployment) === 'Update';
-  const hold = isUpdate && findUpdateHold(own, pod);
+  const hold = isUpdate && (findUpdateHold(own, pod) ?? findBackupHold(pod, own.spec.backupOnStop)?.message);
   if (hold) return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;

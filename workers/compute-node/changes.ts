@@ -2,13 +2,13 @@
 
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
-import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
 import { drainedAtOf } from '../../core/compute-node/migration/node-hold.ts';
 import { isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
-import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
+import { BACKUP_LABEL } from '../../core/restic/names.ts';
+import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';

@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterBackups } from '../../activities/compute-node/backup/objects.ts';
 import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
-import { ResticPods } from '../../activities/compute-node/restic/pods.ts';
-import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../core/compute-node/backup/names.ts';
-import { REPOSITORY_LABEL, RESTIC_REPORT_ANNOTATION, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
+import { ResticPods } from '../../activities/restic/pods.ts';
+import { RECORD_ANNOTATION } from '../../core/compute-node/backup/names.ts';
+import { BACKUP_LABEL } from '../../core/restic/names.ts';
+import { REPOSITORY_LABEL, RESTIC_REPORT_ANNOTATION, RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';

@@ -3,13 +3,13 @@
 import { ensureBoundAccount } from '../../activities/bound-account.ts';
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import { StepError } from '../../activities/compute-node/provider.ts';
-import { withLimitRanges } from '../../activities/compute-node/qemu/limit-ranges.ts';
+import { withLimitRanges } from '../../activities/limit-ranges.ts';
+import { StepError } from '../../activities/step-runner.ts';
 import { ERASED_LABEL, isDiscarded, nextDiscardStep } from '../../core/compute-node/disks/discarded-claim.ts';
-import { AGENT_ACCOUNT } from '../../core/compute-node/names.ts';
 import { claimErasePodRef, renderClaimErasePod } from '../../core/compute-node/pod/claim-erase-pod.ts';
-import { STAGE_VOLUME, stageOf } from '../../core/compute-node/restic/stage.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import { AGENT_ACCOUNT } from '../../core/restic/names.ts';
+import { STAGE_VOLUME, stageOf } from '../../core/restic/stage.ts';
 import type { PersistentVolumeClaim } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

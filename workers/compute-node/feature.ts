@@ -1,34 +1,31 @@
-/** Registers ComputeNodes, ComputeClusters, ComputeDisks, and backups with their repositories and schedules. */
+/** Registers ComputeNodes, ComputeClusters and ComputeDisks. workers/backups/feature.ts calls it, because the two share a task queue. */
 
 import type { Client } from '@temporalio/client';
+import type { BackupStores, VmSources } from '../../activities/backups/ports.ts';
+import type { BackupActivities } from '../../activities/backups/types.ts';
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
-import { createBackupActivities } from '../../activities/compute-node/backup/activities.ts';
-import { BACKUP_INDEXES, VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
+import { createVmBackupActivities } from '../../activities/compute-node/backup/activities.ts';
+import { VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
+import { toVmSources } from '../../activities/compute-node/backup/sources.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
-import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import { createRepositoryActivities } from '../../activities/compute-node/repository/activities.ts';
-import { createScheduleActivities } from '../../activities/compute-node/schedule/activities.ts';
+import type { VmConfig, VmPorts } from '../../activities/compute-node/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import {
-  computeBackupRepositories,
-  computeBackupSchedules,
-  computeClusters,
-  computeNodeBackups,
-  computeNodes,
-  type ResourceType,
-} from '../../kubernetes/resource-types.ts';
+import { computeClusters, computeNodes, type ResourceType } from '../../kubernetes/resource-types.ts';
 import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
-import { VM_QUEUE } from '../../workflows/queues.ts';
+import type { BackupRequests } from '../backups/controller.ts';
+import type { FollowPods } from '../backups/repository/controller.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
+import { whenSynced } from '../caches.ts';
+import type { Controller } from '../dispatch/controller.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { createCommandHistory } from '../rebuild/signal-task.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
-import { onLeader, type Task } from '../tasks.ts';
+import { onLeader } from '../tasks.ts';
 import { readVersion } from '../version.ts';
-import { createBackupController } from './backup/controller.ts';
+import { createVmBackupRequests } from './backup-requests.ts';
 import { VmChanges } from './changes.ts';
 import { reportClusterStatuses } from './cluster-status.ts';
 import { setUpComputeDisks } from './compute-disks.ts';
@@ -36,17 +33,27 @@ import { createVmController } from './controller.ts';
 import { unprotectOverdueVms } from './drain-cap.ts';
 import { exposeVmMetrics } from './metrics.ts';
 import { deleteOrphanedResticPods } from './orphaned-restic-pods.ts';
-import { createRepositoryController } from './repository/controller.ts';
-import { reconcileSchedules } from './schedule/reconciler.ts';
 import { findStaleVmStatuses } from './stale-statuses.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
+interface VmFeature extends Pick<Feature, 'tasks' | 'findStaleStatuses'> {
+  sources: VmSources;
+  followResticPods: FollowPods;
+  syncBackup: BackupActivities['syncBackup'];
+  createActivities(temporal: Client): object;
+  createController(): Controller;
+  createBackupRequests(): BackupRequests;
+}
+
 /** @throws UserFacingError if the permissions are missing. */
-export async function setUpComputeNodes(context: FeatureContext): Promise<Feature | undefined> {
+export async function setUpComputeNodes(
+  context: FeatureContext,
+  config: VmConfig,
+  stores: BackupStores,
+): Promise<VmFeature> {
   const { caches, onStop } = context;
-  const { vms: config, maxDrainMs, namespaces: servedNamespaces } = context.config;
-  if (config === undefined) return undefined;
+  const { maxDrainMs, namespaces: servedNamespaces } = context.config;
   const { client, log, recorder, nowMs, metrics } = withRejectedStatusEvents(context.ports);
   await checkInstalled(client, servedNamespaces);
   const [vms, members] = [
@@ -54,9 +61,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     caches.watch(computeClusters),
   ];
   const changes = new VmChanges(vms, members, log);
-  const backups = caches.watch(computeNodeBackups, { indexes: BACKUP_INDEXES });
-  const repositories = caches.watch(computeBackupRepositories);
-  const schedules = caches.watch(computeBackupSchedules, { trim: noteBareSelector });
+  const { backups, repositories, schedules } = stores;
   changes.followBackups(backups);
   changes.followRepositories(repositories);
   const clusters = new ClusterRegistry({
@@ -75,6 +80,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   onStop(() => clusters.stop());
   context.workloadStores.push(vms);
   await caches.whenSynced('ComputeNode');
+  await whenSynced([backups, repositories, schedules], context.signal);
   const sources = { computeNodes: vms, backups, repositories, schedules, clusters, nowMs };
   const ports: VmPorts = {
     client,
@@ -85,41 +91,28 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     ...sources,
     ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };
-  const temporal = Promise.withResolvers<Client>();
+  const backupActivities = createVmBackupActivities(ports);
   return {
     tasks: [
       ...setUpComputeDisks(context, { ...ports, computeClusters: members }),
       onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, vms)),
-      onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, schedules)),
       onLeader('cluster-statuses', () => reportClusterStatuses(ports, members)),
-      ...listLeaderTasks(ports, temporal.promise, maxDrainMs !== undefined),
+      onLeader('restic-cleanup', () => deleteOrphanedResticPods(ports)),
+      ...(maxDrainMs === undefined ? [] : [onLeader('vm-drain-cap', () => unprotectOverdueVms(ports))]),
     ],
-    workers(connected) {
-      temporal.resolve(connected.client);
-      const activities = createActivities({ ...ports, ...createCommandHistory(connected.client) });
-      return [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }];
-    },
     findStaleStatuses: () => findStaleVmStatuses(ports),
-    controllers: () => [
-      createVmController(ports, changes),
-      createBackupController(ports, changes),
-      createRepositoryController(ports, changes),
-    ],
+    sources: toVmSources(ports),
+    followResticPods: (listener) =>
+      changes.listen((change) => change.kind === 'repository' && listener(change.repository)),
+    syncBackup: backupActivities.syncBackup,
+    createActivities: (temporal) => ({
+      ...createVmActivities({ ...ports, ...createCommandHistory(temporal) }),
+      ...backupActivities,
+    }),
+    createController: () => createVmController(ports, changes),
+    createBackupRequests: () => createVmBackupRequests(ports, changes),
   };
 }
-
-const listLeaderTasks = (ports: VmPorts, temporal: Promise<Client>, hasDrainCap: boolean): Task[] => [
-  onLeader('backup-schedules', reconcileSchedules(ports, temporal)),
-  onLeader('restic-cleanup', () => deleteOrphanedResticPods(ports)),
-  ...(hasDrainCap ? [onLeader('vm-drain-cap', () => unprotectOverdueVms(ports))] : []),
-];
-
-const createActivities = (ports: VmPorts): object => ({
-  ...createVmActivities(ports),
-  ...createBackupActivities(ports),
-  ...createRepositoryActivities(ports),
-  ...createScheduleActivities(ports),
-});
 
 const createMemberClient = (kubeconfigText: string): KubernetesClient =>
   createKubernetesClient({

@@ -4,15 +4,14 @@ import { listPlacedInstances } from '../../activities/compute-node/inventory.ts'
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import type { MetricsMode } from '../metrics/mode.ts';
 import { sampledGauges } from '../metrics/sampled-gauge.ts';
-import { exposeBackupGauges } from './backup-metrics.ts';
 import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics.ts';
 
 export function exposeVmMetrics(
   registry: Registry,
   mode: MetricsMode,
-  sources: Pick<VmPorts, 'computeNodes' | 'backups' | 'repositories' | 'schedules' | 'clusters' | 'nowMs'>,
+  sources: Pick<VmPorts, 'computeNodes' | 'clusters'>,
 ): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
-  const { computeNodes, backups, clusters } = sources;
+  const { computeNodes, clusters } = sources;
   const gauge = sampledGauges(registry);
   gauge(
     'holdfast_computenodes',
@@ -28,9 +27,6 @@ export function exposeVmMetrics(
     computeNodes
       .list()
       .map(({ metadata: { namespace = '', name }, status }) => [{ namespace, name }, status?.bootCount ?? 0]),
-  );
-  gauge('holdfast_computenode_backups', 'Number of ComputeNodeBackups.', ['phase'], () =>
-    backups.list().map(({ status }) => [{ phase: status?.phase ?? 'Pending' }, 1]),
   );
   gauge(
     'holdfast_compute_cluster_reachable',
@@ -56,7 +52,6 @@ export function exposeVmMetrics(
     registers: [registry],
     buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1],
   });
-  exposeBackupGauges(registry, mode, sources);
   exposeMigrationGauges(registry, () => computeNodes.list());
   return {
     onPlacement: (durationMs) => placement.observe(durationMs / 1000),

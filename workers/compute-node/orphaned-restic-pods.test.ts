@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
-import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
-import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
+import { BACKUP_LABEL } from '../../core/restic/names.ts';
+import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';

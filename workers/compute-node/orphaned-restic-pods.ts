@@ -5,10 +5,10 @@
 
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
 import { ownTaskPod } from '../../core/compute-node/pod/own-pod.ts';
-import { RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import { BACKUP_LABEL } from '../../core/restic/names.ts';
+import { RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {

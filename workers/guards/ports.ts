@@ -15,7 +15,7 @@ import type { ServerRecords } from '../players/server-records.ts';
 import type { GuardStores } from '../players/servers.ts';
 import type { NamespaceStores } from './watches.ts';
 
-export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs'> {
+export interface GuardPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'backups'> {
   guardStores: GuardStores;
   players: Pick<ServerRecords, 'playersOf'>;
   /** Undefined until the namespace has been listed, and once it has no guard. */

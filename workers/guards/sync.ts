@@ -12,8 +12,11 @@ import { DEPENDENCY, findGuard, listDependents, listGuards, selects } from '../.
 import { buildGuardStatus, GUARD_ACTION, listGuardEvents } from '../../core/guards/status.ts';
 import { isActive, isTerminating } from '../../core/pods/predicates.ts';
 import { hasWorldLock } from '../../core/pods/world-lock.ts';
+import { earlyBackupOf } from '../../core/restic/on-stop.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
+import { START_CONDITION } from '../../core/workload/status/leader-conditions.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
@@ -21,7 +24,7 @@ import { playerGuards } from '../../kubernetes/resource-types.ts';
 import { listLabeled } from '../players/servers.ts';
 import type { Key, Requeue } from '../reconcile-loop.ts';
 import { settleEach } from '../settle.ts';
-import { findStartWait, readDrainedWorlds } from '../workload/world-conditions.ts';
+import { findStartWait, readBackupFailure, readDrainedWorlds } from '../workload/world-conditions.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
 import { listPodNames, listReplicas, listSelected, readOwners, readSaves, readWhole } from './read.ts';
@@ -84,7 +87,9 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   if (isEnforced || locked.length > 0) await syncWorlds(ports, state.all, sets, signal);
   if (own.some((pod) => unselected.includes(pod)))
     return { afterMs: lingersMs(ports, guard) > 0 ? lingersMs(ports, guard) : WAITING_INTERVAL_MS };
-  const isWaiting = guard.status?.stopping !== undefined || state.servers.some((server) => server.runs.length > 0);
+  const isWaiting =
+    (guard.status?.stopping ?? findCondition(guard.status?.conditions, START_CONDITION)) !== undefined ||
+    state.servers.some(({ pod, runs }) => runs.length > 0 || earlyBackupOf(pod) !== undefined);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
 }
 
@@ -125,6 +130,7 @@ async function writeStatus(
   const status = buildGuardStatus(state, {
     startWait: sets.flatMap((set) => findStartWait(ports, set, podsOf(set)) ?? [])[0],
     drainedWorlds: await readDrainedWorlds(ports, sets, selected, signal),
+    backupFailure: readBackupFailure(ports, guard, sets, selected),
     ...ports.checkPaths(guard),
     ...readSaves(ports, watched, guard),
     conflict,

@@ -1,4 +1,5 @@
 /** The leader reconciles the PlayerGuards, each when something that it selects changes. It needs no Temporal. */
+
 import { type EndedPods, rememberEndedPods } from '../../activities/pods/ended-pods.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { isDraining } from '../../core/admission/drains.ts';
@@ -9,6 +10,7 @@ import { DEPENDENCY, dependsOn, guardNameOf, listGuards, nativeOwnerOf, selects 
 import { isActive } from '../../core/pods/predicates.ts';
 import { hasWorldLock } from '../../core/pods/world-lock.ts';
 import { hasWorld } from '../../core/pods/worlds.ts';
+import { lockOf } from '../../core/restic/claim-lock.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -157,6 +159,13 @@ function watchStores(ports: TaskPorts, watches: NamespaceWatches, queue: Queue):
         const hasEnded = change.kind === 'deleted' || !hasWorldLock(change.object);
         if (hasEnded && versionsOf(change).some(hasWorldLock))
           queue.addAfter({ ...keyOf(change.object), name: UNLOCKED }, POD_DELAY_MS);
+      }),
+    ),
+    ...[ports.backups ?? []].flat().map((backups) =>
+      backups.onChange((change) => {
+        if (change.object.spec.claim && hasChanged(change, (backup) => `${backup.status?.reason} ${lockOf(backup)}`))
+          for (const guard of guardStores.guards.in(change.object.metadata.namespace).list())
+            queue.addAfter(keyOf(guard), POD_DELAY_MS);
       }),
     ),
     stores.nodes.onChange((change) => {

@@ -32,6 +32,7 @@ const ACTIONS: Readonly<Record<HookRunType, string>> = {
   'canary-step': 'canary',
   'release-stage': 'release',
   countdown: 'countdown',
+  backup: 'backup',
 };
 
 /** Values of the `status` label for finished runs. Dashboards filter on `error`. */

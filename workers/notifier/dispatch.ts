@@ -5,12 +5,12 @@
 import { createHash } from 'node:crypto';
 import type { NotificationInput } from '../../activities/notifier/types.ts';
 import type { Logger } from '../../activities/ports.ts';
-import { SCHEDULE_LABEL } from '../../core/compute-node/restic/listed.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { classify, type Occurrence } from '../../core/notifier/classify.ts';
 import { buildNotification, type Subject } from '../../core/notifier/notification.ts';
 import { messageKey, selectsLabels, wantsOccurrence } from '../../core/notifier/select.ts';
 import type { RecordedEvent, SubjectKind } from '../../core/notifier/types.ts';
+import { SCHEDULE_LABEL } from '../../core/restic/listed.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { Notifier } from '../../crds/notifier.ts';
 import { Backoff } from '../../kubernetes/backoff.ts';

@@ -16,7 +16,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Controller } from '../dispatch/controller.ts';
 import { SpecChangeLimiter, type SpecChanges } from '../dispatch/spec-change-limiter.ts';
 import type { PolicyCheck } from '../policy-check.ts';
-import { addWorkloadEventHandlers } from './event-handlers.ts';
+import { addWorkloadEventHandlers, onLockChange } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
@@ -45,6 +45,7 @@ export function createWorkloadController(
       const subscriptions = [
         limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
         ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
+        ...(ports.backups ? [ports.backups.onChange((change) => onLockChange(queue, stores, change))] : []),
         ...watchReaderChanges(ports, queue),
         ...watchVolumeWaits(ports, queue),
         ...warnAboutLongNames(ports),

@@ -14,14 +14,18 @@ import { offersPods } from '../../core/claims/offer.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { describeUnschedulableJob } from '../../core/hooks/unschedulable.ts';
+import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
+import { listWorlds } from '../../core/pods/worlds.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
+import { describeLock, lockOf } from '../../core/restic/claim-lock.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
 import { controllerOf, hasController } from '../../core/util/ownership.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -189,6 +193,18 @@ function onVolumeClaimChange(
   const { namespace = '', name } = change.object.metadata;
   for (const statefulSet of gameStatefulSets.in(namespace).list())
     if (isVolumeClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
+}
+
+/** A pod may be waiting for the lock of its claim, and the status says why. */
+export function onLockChange(queue: EventQueue, stores: Stores, change: StoreChange<ComputeNodeBackup>): void {
+  const { metadata, spec } = change.object;
+  const isConcerned = lockOf(change.object) ?? (change.kind === 'modified' ? lockOf(change.previous) : undefined);
+  if (!isConcerned || !hasChanged(change, (backup) => lockOf(backup) && describeLock(backup).message)) return;
+  const mounts = (workload: GameWorkload): boolean =>
+    (isGameStatefulSet(workload) && isVolumeClaimOf(workload, spec.claim ?? '')) ||
+    listWorlds(workload.spec.template?.spec).some(({ name }) => name === spec.claim);
+  for (const workload of listCachedWorkloadsIn(stores, metadata.namespace).filter(mounts))
+    queue.enqueue(workloadKey(workload), 'claim', 'object');
 }
 
 function onNodeChange(queue: EventQueue, stores: Stores, change: StoreChange<Node>): void {

@@ -19,6 +19,7 @@ import { getMoveMark, listMarkTexts } from '../../core/pods/marks.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { SILENT_ANNOTATION } from '../../core/pods/silent-game.ts';
+import { EARLY_BACKUP_ANNOTATION } from '../../core/restic/on-stop.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import {
@@ -38,7 +39,13 @@ import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 /** Prefix of the annotations that users set to control Holdfast. */
 const ANNOTATION_PREFIX = 'holdfast.dev/';
 const WORKLOAD_ANNOTATIONS = new Set([INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION]);
-const POD_ANNOTATIONS = [POD_DELETION_COST_ANNOTATION, NODE_LOST_ANNOTATION, READY_ANNOTATION, SILENT_ANNOTATION];
+const POD_ANNOTATIONS = [
+  POD_DELETION_COST_ANNOTATION,
+  NODE_LOST_ANNOTATION,
+  READY_ANNOTATION,
+  SILENT_ANNOTATION,
+  EARLY_BACKUP_ANNOTATION,
+];
 const POD_CONDITIONS = new Set(['Ready', 'PodScheduled', READINESS_GATE, COPIES_CONDITION]);
 
 /** Covers generation, deletion, Holdfast's annotations and the release label. Excludes the status, which the controller writes itself. */

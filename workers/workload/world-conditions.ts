@@ -1,12 +1,14 @@
 /**
- * Finds the conditions `StartBlocked` and `WorldOnDrainedNode` in the caches. The leader writes them on game workloads here,
+ * Finds the conditions `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` in the caches. The leader writes them on game workloads here,
  * and on a PlayerGuard with the rest of its status. It needs no Temporal.
  */
+import { listBackupsOfClaim, listLocks } from '../../activities/backups/indexes.ts';
 import { readStaying } from '../../activities/pods/local-worlds.ts';
 import { listControlled, type Ports, WORLD_INDEX } from '../../activities/ports.ts';
 import { listCachedWorkloads, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { isDraining } from '../../core/admission/drains.ts';
 import { type Creator, describeStartWait, draftPods, type StartWait } from '../../core/admission/start-wait.ts';
+import { findBackupFailure, findLockWait } from '../../core/backups/worlds/trouble.ts';
 import type { Cause } from '../../core/cause.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { listPlacedWorlds } from '../../core/pods/local-worlds.ts';
@@ -14,12 +16,14 @@ import { isTerminating } from '../../core/pods/predicates.ts';
 import { listWorlds, type World, worldKey } from '../../core/pods/worlds.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import {
+  BACKUP_CONDITION,
   DRAINED_CONDITION,
   START_CONDITION,
   updateLeaderCondition,
 } from '../../core/workload/status/leader-conditions.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { ServerPorts } from '../players/servers.ts';
 import { startLoop } from '../reconcile-loop.ts';
@@ -27,16 +31,29 @@ import { startLoop } from '../reconcile-loop.ts';
 const RESYNC_MS = 5_000;
 const CONCURRENT_WRITES = 4;
 
-type Reader = Pick<Ports, 'client' | 'nowMs'> & ServerPorts;
+type Reader = Pick<Ports, 'client' | 'nowMs' | 'backups'> & ServerPorts;
 
 export function findStartWait(ports: Reader, creator: Creator, pods: readonly Pod[]): StartWait | undefined {
-  const { stores, guardStores } = ports;
+  const { stores, guardStores, backups } = ports;
+  const lock = backups && findLockWait(creator, listLocks(backups, creator.metadata.namespace));
+  if (lock !== undefined) return lock;
   const caches = [stores, guardStores].flatMap((each) => each?.pods.in(creator.metadata.namespace) ?? []);
   return describeStartWait(creator, pods, {
     findWriters: (world: World) => caches.flatMap((cache) => cache.byIndex(WORLD_INDEX, worldKey(world))),
     findDrainedNode: ({ spec }) => [stores.nodes.get({ name: spec.nodeName ?? '' })].find(isDraining),
     nowMs: ports.nowMs(),
   });
+}
+
+/** `owner` is the workload, or the guard of the `creators`. */
+export function readBackupFailure(
+  { backups }: Reader,
+  { metadata: { namespace }, spec }: GameWorkload | PlayerGuard,
+  creators: readonly Creator[],
+  pods: readonly Pod[],
+): Cause | undefined {
+  if (backups === undefined || spec.backupOnStop === undefined) return undefined;
+  return findBackupFailure(creators, pods, (name) => listBackupsOfClaim({ backups }, { namespace, name }));
 }
 
 /** The workloads are of one namespace. Their templates count too, because a drained world may have no pod. */
@@ -64,7 +81,10 @@ export async function readDrainedWorlds(
 const mayHaveCondition = (workload: GameWorkload): boolean =>
   workload.kind === 'GameStatefulSet' ||
   listWorlds(workload.spec.template?.spec).length > 0 ||
-  [START_CONDITION, DRAINED_CONDITION].some((type) => findCondition(workload.status?.conditions, type));
+  workload.spec.backupOnStop !== undefined ||
+  [START_CONDITION, DRAINED_CONDITION, BACKUP_CONDITION].some((type) =>
+    findCondition(workload.status?.conditions, type),
+  );
 
 /** Returns the function that ends the leader's term. */
 export function reportWorlds(ports: Reader & Pick<Ports, 'log'> & { isStandby(): boolean }): () => void {
@@ -86,6 +106,7 @@ export function reportWorlds(ports: Reader & Pick<Ports, 'log'> & { isStandby():
       const findings = [
         [START_CONDITION, findStartWait(ports, stored, pods)],
         [DRAINED_CONDITION, await readDrainedWorlds(ports, [stored], pods, signal)],
+        [BACKUP_CONDITION, readBackupFailure(ports, stored, [stored], pods)],
       ] as const;
       let next = stored;
       for (const [type, finding] of findings) {

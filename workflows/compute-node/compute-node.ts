@@ -10,8 +10,8 @@ import { type Noted, noteDeletion, noteFacts } from '../../core/compute-node/aud
 import { continued, describeVerb, refused } from '../../core/compute-node/audit/sentences.ts';
 import { noteCommand } from '../audit/commands.ts';
 import { writeNote } from '../audit/notes.ts';
+import { displayPhase, runSteps, STEP_OPTIONS } from '../step-loop.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
-import { displayPhase, runSteps, STEP_OPTIONS } from './step-loop.ts';
 import { VM_SUMMARIES } from './summaries.ts';
 
 const activities = proxyActivities<VmActivities>(STEP_OPTIONS);

@@ -1,6 +1,3 @@
-/** What each activity does, for Temporal's UI. */
-import type { BackupActivities } from '../../activities/compute-node/backup/types.ts';
-import type { RepositoryActivities } from '../../activities/compute-node/repository/types.ts';
 import type { Step } from '../../core/compute-node/steps.ts';
 
 export const VM_SUMMARIES: Record<Step | 'syncVm', string> = {
@@ -27,22 +24,4 @@ export const VM_SUMMARIES: Record<Step | 'syncVm', string> = {
   completeVmRestore: 'Complete the restore',
   recoverVm: 'Switch to other disks or another node',
   replaceVmObjects: 'Clean up after the switch',
-};
-
-export const BACKUP_SUMMARIES: Record<keyof BackupActivities, string> = {
-  syncBackup: 'Check the backup',
-  addBackupFinalizer: 'Add the finalizer',
-  createBackupPod: 'Create the pod that copies the disks',
-  updateBackupPod: 'Send the latest request to the pod',
-  markBackupClaim: 'Record the backup on its claim',
-  deleteBackupPod: 'Delete the pod',
-  deleteBackupClaim: 'Delete the claim',
-  removeBackupFinalizer: 'Remove the finalizer',
-};
-
-export const REPOSITORY_SUMMARIES: Record<keyof RepositoryActivities, string> = {
-  syncRepository: 'Check the repository',
-  createRepositoryPod: 'Create the pod that runs restic',
-  recordSnapshots: "Record the repository's backups",
-  deleteRepositoryPods: 'Delete the restic pods',
 };

@@ -1,23 +1,21 @@
 /** The activities of the computeNodeBackup workflow. Each reads the current state, so a retry or a duplicate is harmless. */
 
 import { listUnwantedVolumeClaims } from '../../../core/compute-node/backup/claim/steps.ts';
-import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
-import { type Backup, findTransferVm, isComplete, isOpen } from '../../../core/compute-node/backup/observation.ts';
-import { isSettled } from '../../../core/compute-node/backup/plan.ts';
+import { findTransferVm } from '../../../core/compute-node/backup/observation.ts';
 import type { BackupStep } from '../../../core/compute-node/backup/steps.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
+import { isComplete, isOpen, isSettled } from '../../../core/restic/backup.ts';
+import { BACKUP_FINALIZER } from '../../../core/restic/names.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { mergePatch } from '../../../kubernetes/patches.ts';
-import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { setBackupFinalizers } from '../../backups/finalizers.ts';
+import type { BackupActivities, BackupProgress } from '../../backups/types.ts';
+import { createStepActivities, StepError } from '../../step-runner.ts';
 import type { VmPorts } from '../ports.ts';
-import { StepError } from '../provider.ts';
-import { createStepActivities, heartbeating } from '../step-runner.ts';
 import { storeOf } from './observe.ts';
 import { type BackupSnapshot, syncBackup } from './sync.ts';
-import type { BackupActivities, BackupProgress } from './types.ts';
 
 const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) => Promise<void>> = {
-  addBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, [BACKUP_FINALIZER]),
+  addBackupFinalizer: ({ backup }, { client }) => setBackupFinalizers(client, backup, [BACKUP_FINALIZER]),
   async createBackupPod({ backup, observation, connection }, ports) {
     const { vm, instance } = findTransferVm(backup, observation.vms) ?? {};
     if (vm === undefined || !isPlaced(vm) || instance?.runtime === undefined)
@@ -44,22 +42,16 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
     for (const name of listUnwantedVolumeClaims(backup, observation))
       await connection?.backups.deleteClaim(backup, name);
   },
-  removeBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, []),
+  removeBackupFinalizer: ({ backup }, { client }) => setBackupFinalizers(client, backup, []),
 };
 
 const podOf = ({ observation: { cluster } }: BackupSnapshot): Pod | undefined =>
   cluster.kind === 'objects' ? cluster.pod : undefined;
 
-/** Keeps the finalizers of others. */
-async function setFinalizers({ client }: VmPorts, { metadata }: Backup, own: string[]): Promise<void> {
-  const finalizers = [...(metadata.finalizers ?? []).filter((name) => name !== BACKUP_FINALIZER), ...own];
-  await client.patch(computeNodeBackups, metadata, mergePatch(metadata, { metadata: { finalizers } }));
-}
-
-export function createBackupActivities(ports: VmPorts): BackupActivities {
+export function createVmBackupActivities(ports: VmPorts): Pick<BackupActivities, BackupStep | 'syncBackup'> {
   return {
     ...createStepActivities(ports, { subject: 'backup', sync: syncBackup, handlers: HANDLERS, toProgress }),
-    syncBackup: (key) => heartbeating(async () => toProgress(await syncBackup(ports, key))),
+    syncBackup: (key) => syncBackup(ports, key).then(toProgress),
   };
 }
 
@@ -68,6 +60,6 @@ function toProgress(snapshot: BackupSnapshot | undefined): BackupProgress {
   const { backup, step } = snapshot;
   const { phase = 'Pending', reason, transfer, computeNodeUid: uid } = backup.status;
   const restoring = isComplete(backup) ? transfer?.computeNode : undefined;
-  const source = isOpen(backup) && uid !== undefined ? { name: backup.spec.computeNode, uid } : undefined;
+  const source = isOpen(backup) && uid !== undefined ? { name: backup.spec.computeNode ?? '', uid } : undefined;
   return { phase, reason, source, restoring, isSettled: step === undefined && isSettled(backup), next: step };
 }

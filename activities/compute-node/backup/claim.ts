@@ -4,13 +4,13 @@ import { requestPatch } from '../../../core/compute-node/backup/claim/pod.ts';
 import { findVolumeNode, isInClusterOf } from '../../../core/compute-node/backup/claim/shared-node.ts';
 import {
   type BackupObjects,
-  isComplete,
   type MarkedVolumeClaim,
   unobserved,
 } from '../../../core/compute-node/backup/observation.ts';
 import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../../../core/compute-node/disks/resolve.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
+import { isComplete } from '../../../core/restic/backup.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import type { ClusterAccess } from '../clusters/registry.ts';
@@ -54,7 +54,7 @@ function locate(
   const nodeOf = (claimName = ''): string | undefined =>
     findVolumeNode(cache.storage.findVolumeClaim(namespace, claimName), cache.nodes);
   const own = { clusterUid: uid, claimNode: nodeOf(backup.status?.claimName) };
-  const vm = ports.computeNodes.get({ namespace, name: backup.spec.computeNode });
+  const vm = ports.computeNodes.get({ namespace, name: backup.spec.computeNode ?? '' });
   if (vm === undefined || !isPlaced(vm) || !isInClusterOf(backup, vm)) return own;
   const { claimName } = rootDiskOf(vm, vm.status.placement);
   return { ...own, diskNode: claimName === undefined ? vm.status.placement.node : nodeOf(claimName) };

@@ -6,18 +6,15 @@ import {
   renderBackupVolumeClaim,
 } from '../../../core/compute-node/backup/claim/pod.ts';
 import { toRecord } from '../../../core/compute-node/backup/claim/record.ts';
-import {
-  BACKUP_LABEL,
-  backupPodName,
-  newVolumeClaimName,
-  RECORD_ANNOTATION,
-} from '../../../core/compute-node/backup/names.ts';
-import { type Backup, type BackupObjects, isComplete } from '../../../core/compute-node/backup/observation.ts';
+import { backupPodName, newVolumeClaimName, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
+import type { BackupObjects } from '../../../core/compute-node/backup/observation.ts';
 import type { Side } from '../../../core/compute-node/backup/side.ts';
 import { listSavedVolumeClaims, toRecordedVolumeClaim } from '../../../core/compute-node/backup/upload-task.ts';
 import type { StoredVm } from '../../../core/compute-node/observation.ts';
 import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { type Backup, isComplete } from '../../../core/restic/backup.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import {
   type BackupRecord,
@@ -30,12 +27,13 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods, secrets } from '../../../kubernetes/resource-types.ts';
+import { withLimitRanges } from '../../limit-ranges.ts';
+import { parseAnnotation } from '../../parse-annotation.ts';
+import { StepError } from '../../step-runner.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
-import { StepError } from '../provider.ts';
 import { discardClaim } from '../qemu/discard-claim.ts';
-import { withLimitRanges } from '../qemu/limit-ranges.ts';
 import { instanceMetadata } from '../qemu/objects.ts';
-import { parseAnnotation, readPowerStatus } from '../qemu/reports.ts';
+import { readPowerStatus } from '../qemu/reports.ts';
 
 type Objects = Omit<BackupObjects, 'clusterUid'>;
 

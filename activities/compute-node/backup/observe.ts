@@ -1,12 +1,11 @@
 import {
   type BackupObjects,
   type BackupObservation,
-  isComplete,
-  isOpen,
   type ObservedVm,
   unobserved,
 } from '../../../core/compute-node/backup/observation.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
+import { isComplete, isOpen } from '../../../core/restic/backup.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -66,7 +65,9 @@ function withCordon({ cache }: ClusterConnection, backup: ComputeNodeBackup, obj
 
 function listCachedVms(ports: VmPorts, backup: ComputeNodeBackup): readonly ComputeNode[] {
   if (isComplete(backup)) return storeOf(ports, backup).listReaders();
-  return [ports.computeNodes.get({ namespace: backup.metadata.namespace, name: backup.spec.computeNode }) ?? []].flat();
+  return [
+    ports.computeNodes.get({ namespace: backup.metadata.namespace, name: backup.spec.computeNode ?? '' }) ?? [],
+  ].flat();
 }
 
 async function listCurrentVms(ports: VmPorts, backup: ComputeNodeBackup): Promise<readonly ComputeNode[]> {

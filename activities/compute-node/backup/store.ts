@@ -1,13 +1,9 @@
 /** What differs between a backup in a claim and one in a repository, outside the planner. */
-import type {
-  Backup,
-  BackupObjects,
-  BackupObservation,
-  ObservedVm,
-} from '../../../core/compute-node/backup/observation.ts';
+import type { BackupObjects, BackupObservation, ObservedVm } from '../../../core/compute-node/backup/observation.ts';
 import type { StoredVm } from '../../../core/compute-node/observation.ts';
 import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import type { Backup } from '../../../core/restic/backup.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';

@@ -1,19 +1,20 @@
 /** Observes a ComputeNodeBackup, stores its status and returns its next step. */
 import { randomUUID } from 'node:crypto';
 import { listBackupEvents } from '../../../core/compute-node/backup/events.ts';
-import type { Backup, BackupObservation } from '../../../core/compute-node/backup/observation.ts';
+import type { BackupObservation } from '../../../core/compute-node/backup/observation.ts';
 import { type BackupPlan, planBackup } from '../../../core/compute-node/backup/plan.ts';
 import type { BackupStep } from '../../../core/compute-node/backup/steps.ts';
+import type { Backup } from '../../../core/restic/backup.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
+import type { BackupKey } from '../../backups/types.ts';
+import { stampStepError } from '../../step-runner.ts';
 import type { VmPorts } from '../ports.ts';
 import { recordVmEvent } from '../status.ts';
-import { stampStepError } from '../sync.ts';
 import { type ObservedBackup, observe, observeCached } from './observe.ts';
-import type { BackupKey } from './types.ts';
 
 export interface BackupSnapshot extends ObservedBackup {
   backup: Backup;
@@ -28,7 +29,7 @@ export function syncBackup(
 ): Promise<BackupSnapshot | undefined> {
   return retryOnConflict(async () => {
     const stored = await findObject(ports.client, computeNodeBackups, key);
-    if (stored === undefined) return undefined;
+    if (stored?.spec.computeNode === undefined) return undefined;
     const observed = await observe(ports, stored);
     const stepError =
       outcome === undefined ? stored.status?.stepError : stampStepError(ports, outcome.stepError, stored);

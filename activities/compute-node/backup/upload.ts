@@ -1,23 +1,25 @@
 /** Observes the repository and the restic pod of a backup, and creates that pod. */
-import { BACKUP_LABEL, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
-import type { BackupObjects, ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
+import { stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
+import type { BackupObjects } from '../../../core/compute-node/backup/observation.ts';
 import { sourcePatch, toUploadPod, type UploadInput } from '../../../core/compute-node/backup/upload-task.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
-import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
-import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
-import type { BackupTask } from '../../../core/compute-node/restic/protocol.ts';
+import { SCHEDULE_LABEL } from '../../../core/restic/listed.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
+import type { ResticPod } from '../../../core/restic/outcome.ts';
+import type { BackupTask } from '../../../core/restic/protocol.ts';
+import type { ObservedRepository } from '../../../core/restic/queue.ts';
 import { MAX_MANIFEST_LENGTH } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { dnsName } from '../../../crds/compute/rules.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { computeBackupRepositories, computeNodeBackups, type ObjectRef } from '../../../kubernetes/resource-types.ts';
+import { listTurns } from '../../backups/indexes.ts';
+import { readCredentials } from '../../restic/pods.ts';
+import { StepError } from '../../step-runner.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import { readUserData } from '../inputs.ts';
 import type { VmPorts } from '../ports.ts';
-import { StepError } from '../provider.ts';
-import { readCredentials } from '../restic/pods.ts';
-import { listTurns } from './indexes.ts';
 import { podRefOf } from './objects.ts';
 import type { BackupStore } from './store.ts';
 

@@ -1,16 +1,16 @@
 /** Reads the backups that concern a VM, for the VM's own activities. */
 
-import { isOpen } from '../../../core/compute-node/backup/observation.ts';
 import { backupToRestore, findBackupProblem } from '../../../core/compute-node/backup/restored-vm.ts';
 import type { VmBackups } from '../../../core/compute-node/backup/side.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { isOpen } from '../../../core/restic/backup.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { StepError } from '../../step-runner.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import type { VmPorts } from '../ports.ts';
-import { StepError } from '../provider.ts';
 import { listBackupsFor, listBackupsOf } from './indexes.ts';
 import { readBackupsAtDeletion } from './last-backup.ts';
 

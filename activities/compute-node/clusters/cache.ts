@@ -16,13 +16,14 @@ import { allocatableOf, podRequests } from '../../../core/compute-node/placement
 import type { NodeFailure, NodeInventory } from '../../../core/compute-node/placement/types.ts';
 import { HOLD_ROLES, holdPodRef } from '../../../core/compute-node/pod/hold-pods.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import type { DrainDeadline } from '../../../core/pods/drain-cap.ts';
 import { isOneNode } from '../../../core/pods/node-pins.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { REMOVAL_TAINTS } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, Node, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
+import { RESTIC_POD_INDEXES } from '../../restic/pods.ts';
 import { type CachedPod, trimPod } from './cached-pod.ts';
 import { POD_DISK_INDEXES, StorageCache } from './storage.ts';
 
@@ -48,7 +49,7 @@ const byLabel =
 const POD_INDEXES = {
   instance: byLabel(INSTANCE_LABEL),
   vm: byLabel(NAME_LABEL),
-  repository: byLabel(REPOSITORY_LABEL),
+  ...RESTIC_POD_INDEXES,
   hold: ({ metadata }: CachedPod): string[] => (metadata.labels?.[HOLD_LABEL] === undefined ? [] : ['']),
   ...POD_DISK_INDEXES.indexes,
 };

@@ -1,5 +1,5 @@
 /** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests and disks. */
-import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
+
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
 import {
   ERASURE_LABEL,
@@ -12,8 +12,9 @@ import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { Resources } from '../../../core/compute-node/placement/types.ts';
 import type { LocalDisk, NodeRuntime } from '../../../core/compute-node/protocol.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isTerminal } from '../../../core/pods/predicates.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readFailedNodeAgent, readNodeRuntime, readReportedDisks } from '../qemu/reports.ts';
 

@@ -13,10 +13,10 @@ import {
   storageClasses,
 } from '../../../kubernetes/resource-types.ts';
 import { StaleTimer, WatchGroup } from '../../../kubernetes/watch-group.ts';
+import { ResticPods } from '../../restic/pods.ts';
 import { ClusterBackups } from '../backup/objects.ts';
 import type { VmProvider } from '../provider.ts';
 import { QemuProvider } from '../qemu/provider.ts';
-import { ResticPods } from '../restic/pods.ts';
 import { ClusterCache } from './cache.ts';
 
 const CHECK_INTERVAL_MS = 1_000;

@@ -1,6 +1,6 @@
 /** The claims, volumes and node-local disks of one cluster that runs VMs. */
 
-import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
+import { RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
 import { isDiscarded } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
 import { creatorOf } from '../../../core/compute-node/disks/old-formats.ts';
@@ -18,6 +18,7 @@ import type { ClusterStorage } from '../../../core/compute-node/placement/types.
 import { isUuid } from '../../../core/compute-node/pod/layout.ts';
 import type { DiskOwner } from '../../../core/compute-node/protocol.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { KubernetesObject, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore, type StoreOptions } from '../../../kubernetes/store.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';

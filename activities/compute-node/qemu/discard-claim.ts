@@ -1,6 +1,7 @@
 /** Hands a temporary claim to the leader, which erases and deletes it. */
-import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
+import { RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
 import { DISCARDED_LABEL, outlivesClaim } from '../../../core/compute-node/disks/discarded-claim.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';

@@ -12,7 +12,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { StepError } from '../provider.ts';
+import { StepError } from '../../step-runner.ts';
 import { ensureCleanupPod } from './limit-ranges.ts';
 
 interface Erasure {

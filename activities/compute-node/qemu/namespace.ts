@@ -1,5 +1,5 @@
 /** What a namespace needs before a pod with an agent's ServiceAccount can run in it. */
-import { AGENT_ACCOUNT } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { ensure } from '../../../kubernetes/idempotent-writes.ts';

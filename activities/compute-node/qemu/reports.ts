@@ -14,7 +14,6 @@ import {
 import { type FailedNodeAgent, MAX_FAILURE_LENGTH, nodeAgentFailure } from '../../../core/compute-node/node-failure.ts';
 import { isUuid } from '../../../core/compute-node/pod/layout.ts';
 import { ownVmPod } from '../../../core/compute-node/pod/own-pod.ts';
-import { imageOf } from '../../../core/compute-node/pod-updates.ts';
 import {
   AGENT_STATES,
   type DiskOwner,
@@ -24,11 +23,13 @@ import {
   REMNANTS,
 } from '../../../core/compute-node/protocol.ts';
 import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/transfer.ts';
+import { imageOf } from '../../../core/pods/container-problems.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import { consistencySchema, guestAddressesSchema, sshKeysStatusSchema } from '../../../crds/compute/guest-agent.ts';
 import { transferProgressSchema } from '../../../crds/compute/migration.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { parseAnnotation } from '../../parse-annotation.ts';
 
 /** Leaves room to count up within the int32 fields of the status. */
 const count = z
@@ -139,14 +140,6 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   disks: z.array(localDiskSchema).default([]),
   isShortOfSpace: z.boolean().optional(),
 });
-
-export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(metadata.annotations?.[key] ?? 'null')).data;
-  } catch {
-    return undefined;
-  }
-}
 
 export const readVolumeClaimOwner = (claim: KubernetesObject): DiskOwner | undefined =>
   parseAnnotation(claim, DISK_OWNER_ANNOTATION, ownerSchema);

@@ -1,7 +1,7 @@
 /** Reads what a VM is restored from, and its restic pod. */
 import type { RestoreSource, StoredVm } from '../../../core/compute-node/observation.ts';
-import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import { activeRestore, restorePodName } from '../../../core/compute-node/restore/record.ts';
+import type { ResticPod } from '../../../core/restic/outcome.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ObjectRef } from '../../../kubernetes/resource-types.ts';
 import { findImageBackup } from '../backup/vm-backups.ts';

@@ -11,7 +11,6 @@ import { withoutChange } from '../../../core/compute-node/placement/change.ts';
 import { place } from '../../../core/compute-node/placement/place.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import type { PlacementInput } from '../../../core/compute-node/placement/types.ts';
-import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
 import { findLostDisks } from '../../../core/compute-node/restore/lost-disks.ts';
 import { toRecoveredStatus, withoutLostDisks } from '../../../core/compute-node/restore/new-placement.ts';
 import {
@@ -23,6 +22,7 @@ import {
 import { restoreStateOf, staysOnNode } from '../../../core/compute-node/restore/state.ts';
 import { explainUnusedBackup } from '../../../core/compute-node/restore/summary.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { RESTORE_OF_ANNOTATION } from '../../../core/restic/listed.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Recovery } from '../../../crds/compute/recovery.ts';
@@ -32,11 +32,12 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims, secrets } from '../../../kubernetes/resource-types.ts';
+import { StepError } from '../../step-runner.ts';
 import { readPassword } from '../inputs.ts';
 import { readPlacementInput } from '../inventory.ts';
 import { reportKeptDisk } from '../kept-disk.ts';
 import type { VmPorts } from '../ports.ts';
-import { DELETING_DISK, StepError } from '../provider.ts';
+import { DELETING_DISK } from '../provider.ts';
 import { instanceMetadata, renderSecret, renderVolumeClaim } from '../qemu/objects.ts';
 import { confirm } from '../reserve.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
@@ -147,7 +148,7 @@ async function createVolumeClaim(
   const isSameDisk = ({ dataDisk }: Partial<RestoredDisk>): boolean => dataDisk === disk.dataDisk;
   const lostName = listPlacedDisks(previous).find(isSameDisk)?.volume;
   const lost = lostName === undefined ? undefined : await findVolumeClaim(context, lostName);
-  const recorded = instance.source?.backup?.status?.snapshot?.vm.claims.find(isSameDisk);
+  const recorded = instance.source?.backup?.status?.snapshot?.vm?.claims.find(isSameDisk);
   const volumeMode = vm.status.placement.machine?.dataDisks?.find(({ name }) => name === disk.dataDisk)?.volumeMode;
   const requestMiB = Math.max(
     toMiB(lost?.spec?.resources?.requests?.storage),

@@ -1,4 +1,5 @@
 /** Carries out the steps of a restore from a repository. */
+
 import { createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
 import { isNodeLocal, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
@@ -6,19 +7,6 @@ import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { affinityTo } from '../../../core/compute-node/pod/node-affinity.ts';
 import { userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
-import {
-  awaitedSnapshotOf,
-  RESTORE_OF_ANNOTATION,
-  RESTORED_ANNOTATION,
-} from '../../../core/compute-node/restic/listed.ts';
-import { locationOf, type ResticPodInput, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
-import {
-  DAMAGED,
-  RESTORES_LABEL,
-  type RestoreTask,
-  TASK_FILE,
-  type UserDataTask,
-} from '../../../core/compute-node/restic/protocol.ts';
 import { failTask } from '../../../core/compute-node/restore/advance.ts';
 import {
   bytesOf,
@@ -30,6 +18,16 @@ import {
   restorePodName,
 } from '../../../core/compute-node/restore/record.ts';
 import { describeResult, describeSource } from '../../../core/compute-node/restore/summary.ts';
+import { toResticData } from '../../../core/compute-node/restore/volumes.ts';
+import { awaitedSnapshotOf, RESTORE_OF_ANNOTATION, RESTORED_ANNOTATION } from '../../../core/restic/listed.ts';
+import { locationOf, type ResticPodInput, taskSecretName } from '../../../core/restic/pod.ts';
+import {
+  DAMAGED,
+  RESTORES_LABEL,
+  type RestoreTask,
+  TASK_FILE,
+  type UserDataTask,
+} from '../../../core/restic/protocol.ts';
 import { CORDON_TAINT } from '../../../core/well-known-keys.ts';
 import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
@@ -42,13 +40,13 @@ import {
   persistentVolumeClaims,
   secrets,
 } from '../../../kubernetes/resource-types.ts';
+import { readCredentials } from '../../restic/pods.ts';
+import { StepError } from '../../step-runner.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import { findUserData, readPassword } from '../inputs.ts';
 import type { VmPorts } from '../ports.ts';
-import { StepError } from '../provider.ts';
 import { prepareNamespace } from '../qemu/namespace.ts';
 import { instanceMetadata, renderSecret } from '../qemu/objects.ts';
-import { readCredentials } from '../restic/pods.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
 
 export interface StepContext {
@@ -58,7 +56,7 @@ export interface StepContext {
   instance: Instance;
 }
 
-type Work = Pick<ResticPodInput, 'root' | 'dataDisks' | 'stage'> & {
+type Work = Pick<ResticPodInput, 'data' | 'stage'> & {
   task: Omit<RestoreTask, 'id' | 'url'> | Omit<UserDataTask, 'id' | 'url'>;
   disks?: RestoredDisk[];
 };
@@ -123,8 +121,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
   const storageClassName = context.instance.source?.backup?.spec.storageClassName ?? vm.spec.root.storageClassName;
   await startTask(context, restore, {
     disks,
-    dataDisks,
-    root: root ? rootDiskOf(vm, placement) : undefined,
+    data: toResticData(root ? rootDiskOf(vm, placement) : undefined, dataDisks),
     stage: stagedBytes === 0 ? undefined : { sizeGiB: volumeClaimGiBFor(stagedBytes / 2 ** 30), storageClassName },
     task: {
       kind: 'Restore',

@@ -15,8 +15,8 @@ function formatPhase({ status }: ComputeNodeBackup): string {
 
 /** A repository also lists the backups of other namespaces. */
 function formatVm({ metadata, spec, status }: ComputeNodeBackup): string {
-  const namespace = status?.snapshot?.vm.namespace ?? metadata.namespace;
-  return namespace === metadata.namespace ? spec.computeNode : `${printable(namespace)}/${spec.computeNode}`;
+  const namespace = status?.snapshot?.vm?.namespace ?? metadata.namespace;
+  return namespace === metadata.namespace ? (spec.computeNode ?? '') : `${printable(namespace)}/${spec.computeNode}`;
 }
 
 export const formatInstant = (time = ''): string => time.replace(/\.\d+/, '');

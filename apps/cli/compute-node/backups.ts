@@ -124,7 +124,7 @@ async function runRestoreInPlace(backup: string, flags: RestoreFlags): Promise<v
 
 const describeBackup = (name: string, { vm, takenAt }: BackupSnapshotStatus): string =>
   printable(
-    `computenodebackup/${name} has the VM ${vm.namespace}/${vm.name} (UUID ${vm.uuid}) as of ${formatInstant(takenAt)}, ${formatTimeSince(takenAt, Date.now())} ago.`,
+    `computenodebackup/${name} has the VM ${vm?.namespace}/${vm?.name} (UUID ${vm?.uuid}) as of ${formatInstant(takenAt)}, ${formatTimeSince(takenAt, Date.now())} ago.`,
   );
 
 function describePlan(backup: string, { snapshot, isCopy }: RestorePlan): string {

@@ -1,7 +1,8 @@
 /** Asks the controller to remove a backup from its repository. The controller deletes the object once the snapshot is gone. */
-import { FORGET_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+
 import { UserFacingError } from '../../../core/errors.ts';
 import type { RolloutOutcome } from '../../../core/outcome/outcome.ts';
+import { FORGET_ANNOTATION } from '../../../core/restic/listed.ts';
 import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';

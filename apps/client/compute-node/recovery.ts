@@ -1,11 +1,11 @@
 /** Chooses the backup for each VM of a dead node, and reads the outcome of `recover` from a ComputeNode's status. */
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
-import { findNewestGoodBackup } from '../../../core/compute-node/restic/listed.ts';
 import { listAncestors } from '../../../core/compute-node/restore/lineage.ts';
 import { activeRestore } from '../../../core/compute-node/restore/record.ts';
 import { restoreStateOf } from '../../../core/compute-node/restore/state.ts';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
+import { findNewestGoodBackup } from '../../../core/restic/listed.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';

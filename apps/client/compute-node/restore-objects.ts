@@ -1,14 +1,14 @@
 /** Builds the ComputeNode and the claims that bring back the VM of a snapshot. */
 import { z } from 'zod';
 import { volumeClaimGiBFor, volumeClaimMiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
-import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
-import { dataDiskFile, ROOT_FILE } from '../../../core/compute-node/restic/record.ts';
 import { UserFacingError } from '../../../core/errors.ts';
+import { RESTORE_OF_ANNOTATION } from '../../../core/restic/listed.ts';
+import { dataDiskFile, ROOT_FILE } from '../../../core/restic/record.ts';
 import { parseObject } from '../../../core/util/plain-json.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../../crds/api.ts';
-import type { BackupSnapshotStatus, RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
+import type { RecordedVolumeClaim, VmSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
 import { type ComputeNode, type ComputeNodeSpec, computeNodeSpecSchema } from '../../../crds/compute/compute-node.ts';
 import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
 
@@ -30,7 +30,7 @@ export interface RestoreObjects {
 
 interface Context extends RestoreRequest {
   name: string;
-  snapshot: BackupSnapshotStatus;
+  snapshot: VmSnapshotStatus;
 }
 
 const MIB = 2 ** 20;
@@ -40,7 +40,7 @@ const MEMBERSHIP_LABELS = [RELEASE_LABEL, 'app.kubernetes.io/instance', 'applyse
 const manifestSchema = z.object({ labels: z.record(z.string(), z.string()).default({}), spec: computeNodeSpecSchema });
 
 /** @throws UserFacingError if the recorded manifest is not that of a ComputeNode. */
-export function buildRestoreObjects(snapshot: BackupSnapshotStatus, request: RestoreRequest): RestoreObjects {
+export function buildRestoreObjects(snapshot: VmSnapshotStatus, request: RestoreRequest): RestoreObjects {
   const recorded = snapshot.vm;
   const { namespace, backup, name = recorded.name } = request;
   const context = { ...request, name, snapshot };
@@ -103,7 +103,7 @@ function withoutIdentity({ network }: ComputeNodeSpec): Partial<ComputeNodeSpec>
   };
 }
 
-const diskMiBOf = ({ files }: BackupSnapshotStatus, file: string): number =>
+const diskMiBOf = ({ files }: VmSnapshotStatus, file: string): number =>
   Math.ceil((files.find(({ name }) => name === file)?.virtualBytes ?? 0) / MIB);
 
 type Root = ComputeNodeSpec['root'];

@@ -1,10 +1,10 @@
 /** Creates a VM again from a backup in a repository. It needs only permissions in the namespace, and no Temporal. */
 import { USED_BY_LABEL } from '../../../core/compute-node/names.ts';
-import { awaitedSnapshotOf, isBeingForgotten } from '../../../core/compute-node/restic/listed.ts';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { awaitedSnapshotOf, isBeingForgotten } from '../../../core/restic/listed.ts';
 import { printable } from '../../../core/util/printable.ts';
-import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
+import type { VmSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject, PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
@@ -24,7 +24,7 @@ import { buildRestoreObjects, type RestoreObjects, type RestoreRequest } from '.
 import { describePhase } from './status-text.ts';
 
 export interface RestorePlan extends RestoreObjects {
-  snapshot: BackupSnapshotStatus;
+  snapshot: VmSnapshotStatus;
   /** `claims`, without those that an interrupted restore has left. */
   newClaims: PersistentVolumeClaim[];
 }
@@ -49,6 +49,8 @@ export async function planRestore(client: KubernetesClient, request: RestoreRequ
   return { ...objects, snapshot, newClaims };
 }
 
+const OF_CLAIM = 'is that of a claim: use holdfast restore';
+
 /** Returns the VM that the backup is of. Its controller checks the rest. */
 export async function planRestoreInPlace(
   client: KubernetesClient,
@@ -56,6 +58,7 @@ export async function planRestoreInPlace(
 ): Promise<{ vm: ComputeNode; backup: ComputeNodeBackup }> {
   const backup = await readExisting(client, computeNodeBackups, { namespace, name });
   const { computeNode } = backup.spec;
+  if (computeNode === undefined) throw new UserFacingError(`computenodebackup/${name} ${OF_CLAIM}`);
   const vm = await findObject(client, computeNodes, { namespace, name: computeNode });
   if (vm !== undefined) return { vm, backup };
   throw new UserFacingError(
@@ -85,7 +88,7 @@ export function createRestoreJudge(created: ComputeNode): OutcomeWait['judge'] {
   };
 }
 
-function requireReady(backup: ComputeNodeBackup): BackupSnapshotStatus {
+function requireReady(backup: ComputeNodeBackup): VmSnapshotStatus {
   const { metadata, spec, status } = backup;
   const refuse = (text: string): Error => new UserFacingError(`computenodebackup/${metadata.name} ${text}`);
   if (spec.repository === undefined)
@@ -96,7 +99,9 @@ function requireReady(backup: ComputeNodeBackup): BackupSnapshotStatus {
   if (status?.phase !== 'Completed' || status.snapshot === undefined)
     throw refuse(`is not Ready: it is ${describePhase(status)}`);
   if (status.snapshot.problem !== undefined) throw refuse(`is not Ready: ${status.snapshot.problem}`);
-  return status.snapshot;
+  const { vm } = status.snapshot;
+  if (vm === undefined) throw refuse(OF_CLAIM);
+  return { ...status.snapshot, vm };
 }
 
 const conflict = (message: string): Error => new OperationError('RestoreConflict', printable(message));

@@ -1,12 +1,13 @@
 /** Finds the VMs whose data would be lost with their disks. */
+
+import { isOfSchedule, needsBackups, selectVms } from '../../../core/backups/schedule/observation.ts';
 import { describeUnsavedDisks } from '../../../core/compute-node/backup/disks.ts';
 import { hasLostVm } from '../../../core/compute-node/backup/source-vm.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
-import { findNewestGoodBackup } from '../../../core/compute-node/restic/listed.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
-import { isOfSchedule, needsBackups, selectVms } from '../../../core/compute-node/schedule/observation.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { findNewestGoodBackup } from '../../../core/restic/listed.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
@@ -84,7 +85,7 @@ function describeMissingBackup(vm: ComputeNode, backups: ComputeNodeBackup[]): s
 }
 
 function findDiskGap(vm: ComputeNode, backups: ComputeNodeBackup[]): Gap | undefined {
-  const claims = findRepositoryBackup(vm, backups)?.status?.snapshot?.vm.claims ?? [];
+  const claims = findRepositoryBackup(vm, backups)?.status?.snapshot?.vm?.claims ?? [];
   const saved = claims.map(({ name }) => volumeClaimInUse(vm, name));
   const disks = describeUnsavedDisks(vm, saved);
   const fix = 'Restart the VM if it does not have the disk yet, and back it up. Or set excludeFromBackups on the disk.';

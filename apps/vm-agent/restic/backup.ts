@@ -3,15 +3,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type BackupTask, type ListedSnapshot, SOURCE_FILE } from '../../../core/compute-node/restic/protocol.ts';
+import type { SnapshotSource } from '../../../core/compute-node/snapshot.ts';
+import { type BackupTask, type ListedSnapshot, SOURCE_FILE } from '../../../core/restic/protocol.ts';
 import {
   RECORD_FILE,
   RECORD_VERSION,
   type SnapshotRecord,
   snapshotHost,
   snapshotTags,
-} from '../../../core/compute-node/restic/record.ts';
-import type { SnapshotSource } from '../../../core/compute-node/snapshot.ts';
+} from '../../../core/restic/record.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { VmError } from '../failure.ts';
 import { stageDisks } from '../snapshot/reader.ts';

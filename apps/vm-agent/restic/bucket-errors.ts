@@ -2,7 +2,7 @@
  * Explains why a bucket cannot be used. restic has one exit code for all of this, and prints the provider's message without
  * its error code. This is the only file that decides by those words. An unknown message is quoted with general advice.
  */
-import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
+import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
 import { VmError } from '../failure.ts';
 
 export const BUCKET_FULL = 'BucketFull';

@@ -4,8 +4,8 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
-import { SESSION_TOKEN_KEY, secretKeysOf } from '../../../core/compute-node/restic/protocol.ts';
+import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
+import { SESSION_TOKEN_KEY, secretKeysOf } from '../../../core/restic/protocol.ts';
 import { VmError } from '../failure.ts';
 
 export interface Credentials {

@@ -1,5 +1,5 @@
 /** The entry point of a restic pod. */
-import { RESTIC_DIRECTORIES, RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
+import { RESTIC_DIRECTORIES, RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { annotateOwnPod } from '../own-pod.ts';
 import { runTask } from './task.ts';
 

@@ -1,8 +1,8 @@
 /** Removes stale locks, verifies, applies retention and frees space, in that order. */
 
-import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../../core/compute-node/restic/protocol.ts';
-import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../../core/compute-node/restic/record.ts';
-import { listExpired } from '../../../core/compute-node/restic/retention.ts';
+import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../../core/restic/protocol.ts';
+import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../../core/restic/record.ts';
+import { listExpired } from '../../../core/restic/retention.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import { causeOf, messageOf, VmError } from '../failure.ts';

@@ -1,5 +1,5 @@
 /** Reads the record of a snapshot. Anyone with the repository's keys can have written it. */
-import type { ListedSnapshot } from '../../../core/compute-node/restic/protocol.ts';
+import type { ListedSnapshot } from '../../../core/restic/protocol.ts';
 import {
   dataDiskFile,
   RECORD_FILE,
@@ -7,7 +7,7 @@ import {
   ROOT_FILE,
   type SnapshotRecord,
   UEFI_FILE,
-} from '../../../core/compute-node/restic/record.ts';
+} from '../../../core/restic/record.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { VmError } from '../failure.ts';
 import { dumpFile, hasMetBadData, readAgain, shortId } from './repository.ts';

@@ -1,6 +1,6 @@
 /** Opens a repository and reads from it. Reads take no lock, so they work with read-only keys and despite a stale lock. */
-import { DAMAGED, type ResticTask } from '../../../core/compute-node/restic/protocol.ts';
-import { SNAPSHOT_TAG } from '../../../core/compute-node/restic/record.ts';
+import { DAMAGED, type ResticTask } from '../../../core/restic/protocol.ts';
+import { SNAPSHOT_TAG } from '../../../core/restic/record.ts';
 import { VmError } from '../failure.ts';
 import { unreachable } from './bucket-errors.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { ResticDirectories } from '../../../core/compute-node/restic/protocol.ts';
+import type { ResticDirectories } from '../../../core/restic/protocol.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import { VmError } from '../failure.ts';

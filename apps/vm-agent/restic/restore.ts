@@ -5,9 +5,9 @@ import { chmod, lstat, mkdir, readdir, rm, stat, statfs, writeFile } from 'node:
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { dataDiskPath } from '../../../core/compute-node/pod/layout.ts';
-import { DAMAGED, type RestoreTask } from '../../../core/compute-node/restic/protocol.ts';
-import { dataDiskFile, ROOT_FILE, type SnapshotRecord, UEFI_FILE } from '../../../core/compute-node/restic/record.ts';
-import { DOWNLOAD_PREFIX } from '../../../core/compute-node/restic/stage.ts';
+import { DAMAGED, type RestoreTask } from '../../../core/restic/protocol.ts';
+import { dataDiskFile, ROOT_FILE, type SnapshotRecord, UEFI_FILE } from '../../../core/restic/record.ts';
+import { DOWNLOAD_PREFIX } from '../../../core/restic/stage.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { inspectImage } from '../disk/inspect.ts';

@@ -10,8 +10,8 @@ import {
   type ResticTask,
   TASK_FILE,
   type UserDataTask,
-} from '../../../core/compute-node/restic/protocol.ts';
-import { STAGED_FILES } from '../../../core/compute-node/restic/stage.ts';
+} from '../../../core/restic/protocol.ts';
+import { STAGED_FILES } from '../../../core/restic/stage.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { causeOf, hasCode, VmError } from '../failure.ts';
 import { log } from '../log.ts';

@@ -1,6 +1,7 @@
 /** What the VM's agent tells the reader in `SnapshotReport.details`. It is stored in the API, and checked before use. */
-import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../../../core/compute-node/restic/record.ts';
+
 import type { Consistency } from '../../../core/compute-node/snapshot.ts';
+import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../../../core/restic/record.ts';
 import { VmError } from '../failure.ts';
 import { isCount } from '../inputs.ts';
 import { dataDiskOfNode } from '../qemu/data-disks.ts';

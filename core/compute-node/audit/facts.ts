@@ -4,16 +4,16 @@ import type { Interruption, Power, Restart, VmPhase } from '../../../crds/comput
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { findEditors } from '../../audit/editors.ts';
 import { conditionOf, isTerminal, isTerminating } from '../../pods/predicates.ts';
+import { compareAge, isOpen } from '../../restic/backup.ts';
+import { SCHEDULE_LABEL } from '../../restic/listed.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { truncateText } from '../../util/truncate.ts';
-import { compareAge, isOpen } from '../backup/observation.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import { hasLostVm } from '../backup/source-vm.ts';
 import type { DiskOutcome } from '../disks/release.ts';
 import { hasEnded } from '../migration/record.ts';
 import { FINALIZER } from '../names.ts';
 import type { Instance, Vm, VmObservation } from '../observation.ts';
-import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import { activeRestore } from '../restore/record.ts';
 import type { Step } from '../steps.ts';
 

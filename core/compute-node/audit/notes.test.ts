@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { LONG_AGO, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
-import { SCHEDULE_LABEL } from '../restic/listed.ts';
+import { SCHEDULE_LABEL } from '../../restic/listed.ts';
 import { type BackupFacts, selectBackups, toBackupFacts, toVmFacts, type VmFacts } from './facts.ts';
 import { type Noted, noteDeletion, noteFacts } from './notes.ts';
 import { describeVerb } from './sentences.ts';

@@ -8,6 +8,7 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { isComplete } from '../../restic/backup.ts';
 import { findOutdatedAgent } from '../agent-protocol.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { activeMigration, hasMigrationBegun } from '../migration/record.ts';
@@ -16,7 +17,6 @@ import { deliveredSequence, type Instance, type Vm, type VmObservation } from '.
 import type { PowerRequest } from '../protocol.ts';
 import { listExcludedDisks } from './disks.ts';
 import { precedesDeletion } from './last-backup.ts';
-import { isComplete } from './observation.ts';
 import { toPeer } from './reports.ts';
 import { lacksDisk } from './restored-vm.ts';
 

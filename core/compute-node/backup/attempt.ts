@@ -2,10 +2,11 @@
 
 import type { BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
+import type { Backup, BackupPlanOptions } from '../../restic/backup.ts';
 import { explainMissingClass } from '../disks/disk.ts';
 import { isAlive } from '../migration/peer.ts';
 import { backupPodName } from './names.ts';
-import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
+import type { ObservedVm } from './observation.ts';
 import type { OwnSide } from './side.ts';
 
 export interface BackupAttempt {

@@ -1,8 +1,9 @@
 /** What the planners of both kinds of backup return. */
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
+import type { Backup, BackupSummary } from '../../restic/backup.ts';
 import { ABANDON_ANNOTATION } from '../names.ts';
-import type { Backup, BackupObservation, BackupSummary } from './observation.ts';
+import type { BackupObservation } from './observation.ts';
 import type { BackupStep } from './steps.ts';
 
 export interface BackupDecision {

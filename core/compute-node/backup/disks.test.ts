@@ -13,11 +13,12 @@ import {
 } from '../../../test/support/fixtures/backups.ts';
 import { type Changes, NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { describeSeed, freshSeeds, HAS_CHOSEN_SEEDS } from '../../../test/support/tier.ts';
+import type { Backup } from '../../restic/backup.ts';
+import type { ResticReport } from '../../restic/protocol.ts';
+import { dataDiskFile, ROOT_FILE } from '../../restic/record.ts';
 import { listChangedFields } from '../machine-change.ts';
-import type { ResticReport } from '../restic/protocol.ts';
-import { dataDiskFile, ROOT_FILE } from '../restic/record.ts';
 import { copyRequest } from './active-copy.ts';
-import type { Backup, BackupObservation } from './observation.ts';
+import type { BackupObservation } from './observation.ts';
 import { planBackup } from './plan.ts';
 import { findBackupProblem } from './restored-vm.ts';
 import { listSavedVolumeClaims, toUploadPod, type UploadInput } from './upload-task.ts';

@@ -1,9 +1,9 @@
 /** Which disks a backup must have: all that its VM has or that the spec names, unless the spec excludes them. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Cause } from '../../cause.ts';
+import type { Backup } from '../../restic/backup.ts';
 import { volumeClaimInUse } from '../restore/overrides.ts';
 import { fieldOf } from '../restore/record.ts';
-import type { Backup } from './observation.ts';
 
 type DataDisk = NonNullable<ComputeNode['spec']['dataDisks']>[number];
 

@@ -1,8 +1,8 @@
 /** The events for a change of a backup's status. */
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
+import { COMPLETE_ACTION, FAIL_ACTION } from '../../restic/event-actions.ts';
 import { findCondition } from '../../util/conditions.ts';
-import { COMPLETE_ACTION, FAIL_ACTION } from '../event-actions.ts';
 import { SHARES_NODE } from './claim/shared-node.ts';
 
 type BackupEvent = Cause & { type: 'Normal' | 'Warning'; action?: string };

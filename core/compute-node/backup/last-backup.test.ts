@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { backupWith, COMPLETED, transferAt } from '../../../test/support/fixtures/backups.ts';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import type { Backup } from '../../restic/backup.ts';
 import { planVm } from '../plan.ts';
 import { findUnsavedBackup } from './last-backup.ts';
-import type { Backup } from './observation.ts';
 import { planBackup } from './plan.ts';
 
 const LATER = '2026-01-01T01:00:01Z';

@@ -6,9 +6,9 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { compareAge, isComplete, isOpen } from '../../restic/backup.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { Instance } from '../observation.ts';
-import { compareAge, isComplete, isOpen } from './observation.ts';
 import { hasLostVm } from './source-vm.ts';
 
 type Backups = Pick<Instance, 'backups'>;

@@ -3,13 +3,8 @@ import type { ObjectMeta } from '../../../crds/kubernetes.ts';
 import { shortHash } from '../../util/hash.ts';
 import { KEY_PREFIX } from '../names.ts';
 
-export const BACKUP_FINALIZER = `${KEY_PREFIX}backup-protection`;
-/** The name of the ComputeNodeBackup, on its pod and its claim. They have none of the labels of a VM's objects. */
-export const BACKUP_LABEL = `${KEY_PREFIX}backup`;
 /** `BackupRecord` as JSON, on a claim that has a complete backup. */
 export const RECORD_ANNOTATION = `${KEY_PREFIX}backup-record`;
-/** The `status.transfer.id` that a pod was created for. */
-export const TRANSFER_ANNOTATION = `${KEY_PREFIX}transfer`;
 /** `GuestConfig` as JSON. A backup's pod has it instead of a Secret. */
 export const GUEST_CONFIG_ANNOTATION = `${KEY_PREFIX}guest-config`;
 

@@ -1,24 +1,16 @@
 /** What the controller knows about a backup's cluster, and about the VMs that it is copied from or to. */
 
-import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type {
-  BackupPhase,
-  BackupRecord,
-  BackupStatus,
-  ComputeNodeBackup,
-} from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupRecord, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { type Backup, isComplete } from '../../restic/backup.ts';
+import { TRANSFER_ANNOTATION } from '../../restic/names.ts';
+import type { ResticReport } from '../../restic/protocol.ts';
+import type { ObservedRepository } from '../../restic/queue.ts';
 import type { Instance } from '../observation.ts';
-import type { ResticReport } from '../restic/protocol.ts';
-import { TRANSFER_ANNOTATION } from './names.ts';
 import type { OwnSide } from './side.ts';
-
-export type Backup = ComputeNodeBackup & { status: BackupStatus };
-
-export type BackupSummary = Partial<Cause> & { phase: BackupPhase };
 
 export interface ObservedVm {
   vm: ComputeNode;
@@ -42,15 +34,6 @@ export interface BackupObjects extends OwnSide {
   isStageBound?: boolean;
 }
 
-export interface ObservedRepository {
-  object: ComputeBackupRepository | undefined;
-  /** False if `object` comes from a cache that has not synced. */
-  isKnown: boolean;
-  /** Its backups that have a transfer, and those that wait only for the repository. */
-  running: readonly ComputeNodeBackup[];
-  queued: readonly ComputeNodeBackup[];
-}
-
 /** A claim with the backup's label and the record of a complete backup. */
 export interface MarkedVolumeClaim {
   cluster: string;
@@ -68,29 +51,6 @@ export interface BackupObservation {
   found?: MarkedVolumeClaim[];
   /** Set if the backup has `spec.repository`. */
   repository?: ObservedRepository;
-}
-
-export interface BackupPlanOptions {
-  nowMs: number;
-  /** How long a copy may take to get its pod, and then to begin. */
-  timeoutMs: number;
-  /** A UUID for the next attempt. */
-  newId: string;
-}
-
-export const isComplete = ({ status }: ComputeNodeBackup): boolean => status?.completedAt !== undefined;
-
-/** True if the backup is being taken, or is still to be. */
-export const isOpen = (backup: ComputeNodeBackup): boolean =>
-  !isComplete(backup) &&
-  backup.status?.phase !== 'Failed' &&
-  backup.spec.snapshot === undefined &&
-  !isTerminating(backup);
-
-/** Sorts the oldest first. */
-export function compareAge({ metadata: a }: ComputeNodeBackup, { metadata: b }: ComputeNodeBackup): number {
-  const [first, second] = [`${a.creationTimestamp} ${a.name}`, `${b.creationTimestamp} ${b.name}`];
-  return Number(first > second) - Number(first < second);
 }
 
 export const findTransferVm = ({ status }: Backup, vms: readonly ObservedVm[]): ObservedVm | undefined =>

@@ -1,6 +1,8 @@
 /** What about its VM keeps a backup from beginning. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Cause } from '../../cause.ts';
+import type { Backup, BackupPlanOptions } from '../../restic/backup.ts';
+import { isWaitingForTurn } from '../../restic/queue.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import { isPodOfPlacement, listChangedFields } from '../machine-change.ts';
@@ -9,8 +11,7 @@ import { isPlaced } from '../observation.ts';
 import { findCopyObstacle, isSettled } from './active-copy.ts';
 import { findUnsavedDisks } from './disks.ts';
 import { precedesDeletion } from './last-backup.ts';
-import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
-import { isWaitingForTurn } from './queue.ts';
+import type { ObservedVm } from './observation.ts';
 import { hasLostVm } from './source-vm.ts';
 
 /** A ready pod proves a boot, so a VM can have booted without a report of its size. */

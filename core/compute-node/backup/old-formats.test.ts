@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { backupWith } from '../../../test/support/fixtures/backups.ts';
 import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
-import { foreignClusterOf } from '../restic/owner.ts';
+import { foreignClusterOf } from '../../restic/owner.ts';
 import { lineageOf, lineageUpTo, listAncestors } from '../restore/lineage.ts';
 import { hasLostVm } from './source-vm.ts';
 

@@ -7,10 +7,6 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 
-/** A backup that names no cluster counts as one of `ownUid`. */
-export const takingClusterOf = ({ status }: ComputeNodeBackup, ownUid: string | undefined): string | undefined =>
-  status?.snapshot?.vm.clusterUid ?? ownUid;
-
 /** For a backup without the UID of its VM, of whose withdrawn attempt only the start remains. */
 export function hasBegunWithoutVm({ status }: ComputeNodeBackup, vm: ComputeNode | undefined): boolean {
   if (status?.startedAt === undefined) return false;
@@ -25,10 +21,10 @@ export const unknownLineage = (takenAt: string): DiskPeriod[] => [{ since: taken
  * known, and whether this cluster took it: a listed one has no `startedAt`.
  */
 export function isOfPeriodByTime({ status }: ComputeNodeBackup, { since, until }: DiskPeriod): boolean {
-  if (status?.snapshot === undefined) return false;
-  const { takenAt, vm } = status.snapshot;
+  const { takenAt = '', vm } = status?.snapshot ?? {};
+  if (vm === undefined) return false;
   if (until !== undefined && Date.parse(takenAt) === Date.parse(until)) return true;
-  const isTakenHere = status.startedAt !== undefined;
+  const isTakenHere = status?.startedAt !== undefined;
   if (since !== undefined) return isTakenHere && Date.parse(takenAt) >= Date.parse(since);
   // Another cluster can have this UUID only in a VM that it has restored.
   return isTakenHere || fieldsOf(fieldsOf(parseObject(vm.manifest)?.spec).image).backup === undefined;

@@ -1,15 +1,16 @@
 /** Computes a ComputeNodeBackup's status and next step. The status must be stored before the step runs. */
 
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
+import { MAX_MESSAGE_LENGTH } from '../../cause.ts';
+import type { BackupPlanOptions } from '../../restic/backup.ts';
+import { listConditions } from '../../restic/backup.ts';
 import { stampConditions } from '../../util/conditions.ts';
 import { truncateText } from '../../util/truncate.ts';
-import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { planClaimBackup } from './claim/plan.ts';
 import type { BackupDecision } from './decision.ts';
 import { explainMissingFreeze } from './events.ts';
-import type { BackupObservation, BackupPlanOptions, BackupSummary } from './observation.ts';
+import type { BackupObservation } from './observation.ts';
 import { explainFailure, recordPodNode } from './restart.ts';
 import { recordSourceVm } from './source-vm.ts';
 import type { BackupStep } from './steps.ts';
@@ -59,19 +60,3 @@ function describeCompleted(status: BackupStatus): Partial<Cause> {
 }
 
 const shorten = (text: string | undefined): string | undefined => text && truncateText(text, MAX_MESSAGE_LENGTH);
-
-/** kstatus, and so Flux, reads `Stalled` and `Reconciling`. */
-function listConditions({ phase, reason = phase, message }: BackupSummary): Condition[] {
-  const ready: Condition = { type: 'Ready', status: phase === 'Completed' ? 'True' : 'False', reason, message };
-  if (phase === 'Completed') return [ready];
-  const type = phase === 'Failed' || phase === 'Lost' ? 'Stalled' : 'Reconciling';
-  return [ready, { type, status: 'True', reason, message }];
-}
-
-/** True if the backup has ended, and no restore reads it. */
-export function isSettled({ status }: ComputeNodeBackup): boolean {
-  const { phase, transfer } = status ?? {};
-  return (
-    transfer === undefined && (phase === 'Completed' || phase === 'Failed' || phase === 'Lost' || phase === 'Unknown')
-  );
-}

@@ -4,20 +4,15 @@
  */
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
+import { explainDeadNode } from '../../pods/container-problems.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
+import type { Backup, BackupPlanOptions, BackupSummary } from '../../restic/backup.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { isAlive } from '../migration/peer.ts';
 import { activeMigration } from '../migration/record.ts';
-import { explainDeadNode } from '../pod-problems.ts';
 import { type BackupAttempt, findDeadVmNode, type Unfinished } from './attempt.ts';
 import { backupPodName } from './names.ts';
-import {
-  type Backup,
-  type BackupObservation,
-  type BackupPlanOptions,
-  type BackupSummary,
-  isPodOfTransfer,
-} from './observation.ts';
+import { type BackupObservation, isPodOfTransfer } from './observation.ts';
 
 const MAX_RESTARTS = 10;
 /** The first delay lets the VM's migration go first. The later ones outlast the drains of a whole node pool. */

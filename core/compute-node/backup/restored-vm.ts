@@ -8,11 +8,11 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { isComplete } from '../../restic/backup.ts';
+import { isGoodBackup } from '../../restic/listed.ts';
 import type { Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
-import { isGoodBackup } from '../restic/listed.ts';
 import { pendingRootCopy } from '../restore/earlier-disks.ts';
-import { isComplete } from './observation.ts';
 import { reportOf } from './reports.ts';
 
 type Summary = Cause & { phase: 'Pending' | 'Provisioning' | 'Failed' };
@@ -41,6 +41,7 @@ export function findBackupProblem(vm: ComputeNode, backup: ComputeNodeBackup | u
   if (backup === undefined) return { reason: BACKUP_NOT_FOUND, message: `${subject} does not exist` };
   if (isTerminating(backup) && placement === undefined)
     return { reason: BACKUP_NOT_FOUND, message: `${subject} is being deleted` };
+  if (backup.spec.claim !== undefined) return { reason: 'BackupUnusable', message: `${subject} is that of a claim` };
   const { phase, message, sizeGiB = 0, cluster, clusterUid, snapshot } = backup.status ?? {};
   if (phase === 'Failed' || phase === 'Lost')
     return { reason: 'BackupUnusable', message: `${subject} is ${phase}: ${message}` };

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { backupWith } from '../../../test/support/fixtures/backups.ts';
 import { LONG_AGO, NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import type { ObservedRepository } from '../../restic/queue.ts';
 import { findUnsavedBackup } from './last-backup.ts';
-import type { ObservedRepository, ObservedVm } from './observation.ts';
+import type { ObservedVm } from './observation.ts';
 import { planBackup } from './plan.ts';
 
 const DELETED = { phase: 'Failed', reason: 'ComputeNodeDeleted', transfer: undefined };

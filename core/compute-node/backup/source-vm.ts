@@ -2,7 +2,8 @@
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import { type Backup, type BackupObservation, isOpen } from './observation.ts';
+import { type Backup, isOpen } from '../../restic/backup.ts';
+import type { BackupObservation } from './observation.ts';
 import { hasBegunWithoutVm } from './old-formats.ts';
 
 /** True if the backup has had a VM, and `vm`, which has that name now, is not the same. */

@@ -4,9 +4,10 @@
  */
 
 import type { Cause } from '../../cause.ts';
-import { outcomeOf, type TaskOutcome } from '../restic/outcome.ts';
-import type { ListedSnapshot, ResticReport } from '../restic/protocol.ts';
-import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../restic/record.ts';
+import { outcomeOf, type TaskOutcome } from '../../restic/outcome.ts';
+import type { ListedSnapshot, ResticReport } from '../../restic/protocol.ts';
+import { findRepositoryObstacle, type ObservedRepository } from '../../restic/queue.ts';
+import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../../restic/record.ts';
 import {
   awaitPod,
   type BackupAttempt,
@@ -20,9 +21,8 @@ import {
   wait,
 } from './attempt.ts';
 import { backupPodName, stageVolumeClaimName } from './names.ts';
-import { type BackupObjects, isPodOfTransfer, type ObservedRepository, type ObservedVm } from './observation.ts';
+import { type BackupObjects, isPodOfTransfer, type ObservedVm } from './observation.ts';
 import { findExportObstacle } from './obstacles.ts';
-import { findRepositoryObstacle } from './queue.ts';
 import { snapshotReportOf } from './reports.ts';
 import { hashDisks } from './upload-task.ts';
 
@@ -128,7 +128,7 @@ function followStaging(attempt: UploadAttempt, task: TaskOutcome | undefined): U
 
 function checkSnapshot({ backup, transfer }: UploadAttempt, { snapshot }: ResticReport): UploadOutcome {
   const reason = 'SnapshotIncomplete';
-  if (snapshot?.record.attempt !== transfer.id)
+  if (snapshot?.record.attempt !== transfer.id || !('vm' in snapshot.record))
     return failed(reason, `Pod ${backupPodName(backup.metadata.name)} reported no snapshot of this backup`);
   const { vm, files } = snapshot.record;
   const expected = [

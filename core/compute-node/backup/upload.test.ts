@@ -9,12 +9,14 @@ import {
   OUTDATED_VM_AGENT,
   scenario,
 } from '../../../test/support/fixtures/vm-scenario.ts';
-import { toCompletedStatus } from '../restic/listed.ts';
-import type { ListedSnapshot, ResticReport } from '../restic/protocol.ts';
+import type { Backup } from '../../restic/backup.ts';
+import { toCompletedStatus } from '../../restic/listed.ts';
+import type { ListedSnapshot, ResticReport } from '../../restic/protocol.ts';
+import type { ObservedRepository } from '../../restic/queue.ts';
+import { isQueued } from '../../restic/queue.ts';
 import { listBackupEvents } from './events.ts';
-import type { Backup, BackupObjects, BackupObservation, ObservedRepository } from './observation.ts';
+import type { BackupObjects, BackupObservation } from './observation.ts';
 import { planBackup } from './plan.ts';
-import { isQueued } from './queue.ts';
 import { hashDisks, toRecordedVolumeClaim } from './upload-task.ts';
 
 const ACTIVE = { activeCopy: { id: 't', backup: 'monday', role: 'Source' } };
@@ -244,7 +246,9 @@ describe('an attempt', () => {
 
   test('tells the Notifiers that it completed without its freeze', () => {
     const snapshot = snapshotOf(ALL_FILES);
-    snapshot.record.capture = { consistency: 'Crash', freezeReason: 'Unanswered', freezeError: 'No answer' };
+    Object.assign(snapshot.record, {
+      capture: { consistency: 'Crash', freezeReason: 'Unanswered', freezeError: 'No answer' },
+    });
     const { events } = plan(at('Sent'), reporting({ state: 'succeeded', snapshot }));
     expect(events[0]).toMatchObject({ action: 'Complete', message: 'The backup is crash-consistent. No answer' });
   });

@@ -5,25 +5,18 @@
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { type Backup, type BackupPlanOptions, ENDED, fail, isOpen, NO_CAUSE } from '../../restic/backup.ts';
+import { toCompletedStatus } from '../../restic/listed.ts';
+import { BACKUP_FINALIZER } from '../../restic/names.ts';
+import { block, findRepositoryObstacle, type ObservedRepository, summarizeUpload } from '../../restic/queue.ts';
 import { activeMigration } from '../migration/record.ts';
 import { ABANDON_ANNOTATION } from '../names.ts';
-import { toCompletedStatus } from '../restic/listed.ts';
 import { isQueuedUnderCap } from './active-copy.ts';
 import { newTransfer } from './attempt.ts';
 import { type BackupDecision, summarizeDeletion } from './decision.ts';
-import { BACKUP_FINALIZER, backupPodName } from './names.ts';
-import {
-  type Backup,
-  type BackupObservation,
-  type BackupPlanOptions,
-  type BackupSummary,
-  findTransferVm,
-  isOpen,
-  isPodOfTransfer,
-  type ObservedRepository,
-} from './observation.ts';
+import { backupPodName } from './names.ts';
+import { type BackupObservation, findTransferVm, isPodOfTransfer } from './observation.ts';
 import { findDeletionFailure, findDiskFailure, findExportObstacle } from './obstacles.ts';
-import { findRepositoryObstacle, isWaitingForTurn, repositoryCause, repositoryNotFound } from './queue.ts';
 import { snapshotReportOf } from './reports.ts';
 import { awaitRestart, interrupt } from './restart.ts';
 import type { BackupStep } from './steps.ts';
@@ -32,11 +25,6 @@ import { hashDisks, sourcePatch } from './upload-task.ts';
 
 type UploadObservation = BackupObservation & { repository: ObservedRepository };
 
-/** Nobody watches a scheduled backup, and only a failure reaches the Notifiers. */
-const MAX_BLOCKED_MS = 3_600_000;
-
-const NO_CAUSE = { reason: undefined, message: undefined };
-const ENDED = { transfer: undefined, progress: undefined, blockedSince: undefined };
 const UPLOADING: Cause = { reason: 'Uploading', message: 'All disks are staged, and the VM is no longer needed' };
 
 export function planUpload(
@@ -128,16 +116,6 @@ function findEarlierPod({ metadata }: Backup, { cluster }: UploadObservation): C
   return cluster.kind === 'none' ? undefined : { reason: 'PodTerminating', message };
 }
 
-const fail = (status: BackupStatus, cause: Cause): BackupStatus => ({ ...status, ...ENDED, phase: 'Failed', ...cause });
-
-function block(status: BackupStatus, cause: Cause, { nowMs }: BackupPlanOptions): BackupStatus {
-  const { reason, message } = cause;
-  if (isWaitingForTurn(cause)) return { ...status, reason, message, blockedSince: undefined };
-  const { blockedSince = new Date(nowMs).toISOString() } = status;
-  if (nowMs - Date.parse(blockedSince) < MAX_BLOCKED_MS) return { ...status, reason, message, blockedSince };
-  return fail(status, { reason, message: `The backup was blocked for an hour. ${message}` });
-}
-
 function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservation): BackupStep | undefined {
   const { finalizers, annotations } = backup.metadata;
   const { transfer, clusterUid } = backup.status;
@@ -152,21 +130,4 @@ function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservation): Ba
   // The step itself ends this stage, because the pod exists before its Secret does.
   if (transfer?.stage === 'Creating') return 'createBackupPod';
   return pod && sourcePatch(backup, pod, vms) && 'updateBackupPod';
-}
-
-/** No message quotes the repository's, because each change of that would rewrite all its backups. */
-function summarizeUpload(backup: Backup, { object, isKnown }: ObservedRepository): BackupSummary {
-  const { phase = 'Pending', reason, message, snapshot } = backup.status;
-  if (snapshot?.problem !== undefined) {
-    const problem = snapshot.problem === 'Damaged' ? 'has damaged data in' : 'no longer has';
-    return { phase: 'Lost', ...repositoryCause(backup, snapshot.problem, `${problem} snapshot ${snapshot.id}`) };
-  }
-  if (!isKnown || (snapshot ?? backup.spec.snapshot) === undefined) return { phase, reason, message };
-  if (object === undefined) return { phase: snapshot ? 'Unknown' : 'Pending', ...repositoryNotFound(backup) };
-  if (snapshot === undefined)
-    return { phase: 'Pending', ...repositoryCause(backup, 'WaitingForListing', 'has not listed spec.snapshot') };
-  // A repository that was created again has yet to show that it can be read.
-  const isUnread = phase === 'Unknown' ? object.status?.phase !== 'Ready' : object.status?.phase === 'Failed';
-  if (!isUnread) return { phase: 'Completed' };
-  return { phase: 'Unknown', ...repositoryCause(backup, 'RepositoryNotReady', 'is not ready. See its status') };
 }

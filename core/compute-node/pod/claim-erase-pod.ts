@@ -3,14 +3,15 @@
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
+import { CONTAINER_DEFAULTS, restrictedContext } from '../../pods/container-defaults.ts';
 import { perContainer } from '../../pods/limit-ranges.ts';
 import { withMeshOptOut } from '../../pods/mesh.ts';
+import { AGENT_ACCOUNT } from '../../restic/names.ts';
+import { STAGED_FILES } from '../../restic/stage.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { DISCARDED_LABEL } from '../disks/discarded-claim.ts';
-import { AGENT_ACCOUNT, TASK_CONTAINERS } from '../names.ts';
-import { STAGED_FILES } from '../restic/stage.ts';
+import { TASK_CONTAINERS } from '../names.ts';
 import type { CleanupImage } from './cleanup-pod.ts';
-import { CONTAINER_DEFAULTS, restrictedContext } from './container-defaults.ts';
 import { userContext } from './vm-pod.ts';
 
 const MOUNT = { name: 'claim', mountPath: '/claim' };

@@ -4,11 +4,11 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { fitToLimitRanges, type Needs } from '../../pods/added-containers.ts';
+import { CONTAINER_DEFAULTS, rootContext } from '../../pods/container-defaults.ts';
 import { perContainer } from '../../pods/limit-ranges.ts';
 import { withMeshOptOut } from '../../pods/mesh.ts';
 import { DISK_ROOT, ERASURE_LABEL, KEY_PREFIX, SYSTEM_NAMESPACE, TASK_CONTAINERS } from '../names.ts';
 import type { NodeRuntime } from '../protocol.ts';
-import { CONTAINER_DEFAULTS, rootContext } from './container-defaults.ts';
 import { nodeDirectory } from './layout.ts';
 import { affinityTo } from './node-affinity.ts';
 

@@ -1,6 +1,8 @@
 /** The containers of a VM's pod. */
 
 import type { Container } from '../../../crds/kubernetes.ts';
+import { fromField, OWN_POD_VARIABLES } from '../../pods/agent-pod.ts';
+import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from '../../pods/container-defaults.ts';
 import {
   AGENT_CONTAINER,
   AGENT_IMAGE_ANNOTATION,
@@ -11,7 +13,6 @@ import {
 } from '../names.ts';
 import { NETWORK_INIT_CAPABILITIES, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
-import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from './container-defaults.ts';
 import { AGENT_IMAGE_VARIABLE, cdromDirectoryName } from './layout.ts';
 import { qemuProbe } from './probes.ts';
 import { agentResources, qemuResources, type ResourceInput } from './resources.ts';
@@ -83,15 +84,6 @@ function copyContainer(name: string, image: string, resources: ResourceInput, cd
     volumeMounts: [{ ...MOUNTS.tools, readOnly: true }, MOUNTS.state],
   };
 }
-
-const fromField = (name: string, fieldPath: string): object => ({ name, valueFrom: { fieldRef: { fieldPath } } });
-
-/** What a container needs to annotate its own pod. */
-export const OWN_POD_VARIABLES = [
-  fromField('POD_NAME', 'metadata.name'),
-  fromField('POD_NAMESPACE', 'metadata.namespace'),
-  fromField('POD_UID', 'metadata.uid'),
-];
 
 /** A sidecar, so that it outlives qemu when the pod is deleted and can record the shutdown. */
 function agentContainer({ runtime, resources, definition }: ContainerInput): Container {

@@ -6,11 +6,11 @@
  *   detector   has none. A refused eviction leaves no trace, so only the eviction of this pod tells a drain from a cordon
  */
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { CONTAINER_DEFAULTS, restrictedContext } from '../../pods/container-defaults.ts';
 import { withMeshOptOut } from '../../pods/mesh.ts';
 import { shortHash } from '../../util/hash.ts';
 import { HOLD_LABEL, PROTECTED_LABEL, SYSTEM_NAMESPACE } from '../names.ts';
 import type { CleanupImage } from './cleanup-pod.ts';
-import { CONTAINER_DEFAULTS, restrictedContext } from './container-defaults.ts';
 import { VM_USER } from './layout.ts';
 
 /** In the order of their creation. A hold without a detector means a drain. */

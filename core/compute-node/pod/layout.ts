@@ -2,7 +2,9 @@
  * The paths and commands that a VM's pod spec and its images agree on. Images are upgraded in pods whose spec cannot
  * change, so these must stay compatible.
  */
+
 import type { Cdrom } from '../../../crds/compute/image.ts';
+import { AGENT_MOUNTS } from '../../pods/agent-pod.ts';
 import { shortHash } from '../../util/hash.ts';
 import { DISK_ROOT } from '../names.ts';
 
@@ -26,8 +28,8 @@ export interface VmDirectories {
 export const POD_DIRECTORIES: VmDirectories = {
   state: '/vm/state',
   run: '/vm/run',
-  podInfo: '/vm/pod-info',
-  secret: '/vm/secret',
+  podInfo: AGENT_MOUNTS.podInfo.mountPath,
+  secret: AGENT_MOUNTS.secret.mountPath,
   dataDisks: '/vm/disks',
 };
 

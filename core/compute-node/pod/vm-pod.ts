@@ -4,13 +4,14 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { secretVolume } from '../../pods/agent-pod.ts';
+import { AGENT_ACCOUNT } from '../../restic/names.ts';
 import { CORDON_TAINT, REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
 import { needsPodDespiteCordon } from '../migration/record.ts';
 import {
-  AGENT_ACCOUNT,
   AGENT_CONTAINER,
   ALLOCATION_ANNOTATION,
   DEFINITION_ANNOTATION,
@@ -25,7 +26,7 @@ import { initContainers, vmContainer } from './containers.ts';
 import { VM_USER } from './layout.ts';
 import { meshMetadata } from './mesh.ts';
 import { affinityTo } from './node-affinity.ts';
-import { commonVolumes, dataDiskVolumes, rootVolumes, secretVolume, TUN_VOLUME } from './volumes.ts';
+import { commonVolumes, dataDiskVolumes, rootVolumes, TUN_VOLUME } from './volumes.ts';
 
 interface VmPodInput {
   vm: ComputeNode;

@@ -1,5 +1,7 @@
 /** The volumes of a VM's pod. */
+
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
+import { AGENT_MOUNTS, annotationFile, TOKEN_VOLUME } from '../../pods/agent-pod.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_IMAGE_ANNOTATION, DEFINITION_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
 import type { VmDefinition } from '../protocol.ts';
@@ -15,14 +17,12 @@ import {
 } from './layout.ts';
 
 export const MOUNTS = {
+  ...AGENT_MOUNTS,
   state: { name: 'state', mountPath: POD_DIRECTORIES.state },
   stateParent: { name: 'state-parent', mountPath: STATE_PARENT_DIRECTORY },
   run: { name: 'run', mountPath: POD_DIRECTORIES.run },
-  podInfo: { name: 'pod-info', mountPath: POD_DIRECTORIES.podInfo, readOnly: true },
-  secret: { name: 'secret', mountPath: POD_DIRECTORIES.secret, readOnly: true },
   tools: { name: 'tools', mountPath: TOOLS_DIRECTORY },
   tun: { name: 'tun', mountPath: '/dev/net/tun' },
-  token: { name: 'token', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
 } as const;
 
 const claimVolume = (name: string, claimName: string): object => ({ name, persistentVolumeClaim: { claimName } });
@@ -51,20 +51,6 @@ export const dataDiskDevices = ({ dataDisks }: Pick<VmDefinition, 'dataDisks'>):
     .map(({ name }) => ({ name: dataVolumeName(name), devicePath: dataDiskPath(name) }));
 
 export const TUN_VOLUME = { name: MOUNTS.tun.name, hostPath: { path: MOUNTS.tun.mountPath, type: 'CharDevice' } };
-
-export const annotationFile = (path: string, key: string): object => ({
-  path,
-  fieldRef: { fieldPath: `metadata.annotations['${key}']` },
-});
-
-export const secretVolume = (secretName: string): object => ({ name: MOUNTS.secret.name, secret: { secretName } });
-
-export const TOKEN_VOLUME = {
-  name: MOUNTS.token.name,
-  projected: {
-    sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'kube-root-ca.crt' } }],
-  },
-};
 
 export const commonVolumes = (secret: object): object[] => [
   { name: MOUNTS.run.name, emptyDir: { medium: 'Memory' } },

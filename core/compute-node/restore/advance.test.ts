@@ -9,8 +9,8 @@ import {
   OUTDATED_NODE,
   scenario,
 } from '../../../test/support/fixtures/vm-scenario.ts';
+import { TRANSFER_ANNOTATION } from '../../restic/names.ts';
 import { findCopyObstacle } from '../backup/active-copy.ts';
-import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import { findObstacle } from '../migration/eligibility.ts';
 import { POWER_REQUEST_ANNOTATION } from '../names.ts';
 import { planVm } from '../plan.ts';

@@ -3,6 +3,8 @@
 import type { Restore } from '../../../crds/compute/restore.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { outcomeOf } from '../../restic/outcome.ts';
+import { taskIdOf } from '../../restic/pod.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { findOutdatedAgent } from '../agent-protocol.ts';
@@ -13,8 +15,6 @@ import { isAlive } from '../migration/peer.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from '../observation.ts';
 import { targetNodeOf } from '../pod/node-affinity.ts';
 import { ownVmPod } from '../pod/own-pod.ts';
-import { outcomeOf } from '../restic/outcome.ts';
-import { taskIdOf } from '../restic/pod.ts';
 import {
   activeRestore,
   awaitsUserData,

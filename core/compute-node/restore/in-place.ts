@@ -9,13 +9,13 @@ import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-statu
 import type { EarlierDisks, Recovery } from '../../../crds/compute/recovery.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { ROOT_FILE } from '../../restic/record.ts';
 import { isExcluded } from '../backup/disks.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
-import { ROOT_FILE } from '../restic/record.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
 import { checkBackup } from './lost-disks.ts';

@@ -24,7 +24,7 @@ export function lineageOf({ metadata, status }: ComputeNode): DiskPeriod[] {
 export function lineageUpTo(backup: ComputeNodeBackup, known: readonly DiskPeriod[]): DiskPeriod[] | undefined {
   const snapshot = backup.status?.snapshot;
   const index = known.findIndex((period) => isOfPeriod(backup, period));
-  const [last, ...earlier] = snapshot?.vm.lineage ?? (index < 0 ? [] : known.slice(index));
+  const [last, ...earlier] = snapshot?.vm?.lineage ?? (index < 0 ? [] : known.slice(index));
   return last && [{ ...last, until: snapshot?.takenAt }, ...earlier];
 }
 
@@ -38,6 +38,6 @@ function isOfPeriod(backup: ComputeNodeBackup, period: DiskPeriod): boolean {
   const snapshot = backup.status?.snapshot;
   const { id, until } = period;
   if (snapshot === undefined || (until !== undefined && Date.parse(snapshot.takenAt) > Date.parse(until))) return false;
-  const recordedId = snapshot.vm.lineage?.[0]?.id;
+  const recordedId = snapshot.vm?.lineage?.[0]?.id;
   return recordedId === undefined || id === undefined ? isOfPeriodByTime(backup, period) : recordedId === id;
 }

@@ -4,11 +4,11 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { Cause } from '../../cause.ts';
 import { isOneNode } from '../../pods/node-pins.ts';
+import { findNewestGoodBackup, isGoodBackup } from '../../restic/listed.ts';
 import { isExcluded } from '../backup/disks.ts';
 import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import type { Instance, StoredVm } from '../observation.ts';
-import { findNewestGoodBackup, isGoodBackup } from '../restic/listed.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 
@@ -87,7 +87,7 @@ export function checkBackup(vm: StoredVm, { name, backup }: NamedBackup): Backup
   const subject = `backup: ComputeNodeBackup ${name}`;
   if (backup === undefined) return { reason: 'BackupNotFound', message: `${subject} does not exist` };
   const snapshot = backup.status?.snapshot;
-  if (snapshot === undefined) return unusable(`${subject} is not a complete backup in a repository`);
+  if (snapshot?.vm === undefined) return unusable(`${subject} is not a complete backup in a repository`);
   if (!isGoodBackup(backup))
     return unusable(`${subject} ${snapshot.problem ? `has the problem ${snapshot.problem}` : 'is being forgotten'}`);
   if (findNewestGoodBackup([backup], { name: vm.metadata.name, uuid: vm.status.uuid }) !== undefined) return snapshot;

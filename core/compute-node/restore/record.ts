@@ -5,10 +5,10 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { RESTORES_LABEL } from '../../restic/protocol.ts';
+import { dataDiskFile, ROOT_FILE } from '../../restic/record.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import type { StoredVm } from '../observation.ts';
-import { RESTORES_LABEL } from '../restic/protocol.ts';
-import { dataDiskFile, ROOT_FILE } from '../restic/record.ts';
 import { lineageUpTo } from './lineage.ts';
 
 /** While there is one, the VM's pod gets no power request. */
@@ -18,8 +18,9 @@ export const activeRestore = ({ status }: ComputeNode): Restore | undefined =>
 /** Copies all that the restore needs, so that a deleted or replaced ComputeNodeBackup cannot change it. */
 export function beginRestore(id: string, backup: ComputeNodeBackup, known: DiskPeriod[] = []): Restore | undefined {
   const { metadata, spec, status } = backup;
-  if (spec.repository === undefined || status?.snapshot === undefined) return undefined;
-  const { id: snapshot, takenAt, files, vm } = status.snapshot;
+  if (spec.repository === undefined || status?.snapshot?.vm === undefined) return undefined;
+  const { id: snapshot, takenAt, files } = status.snapshot;
+  const { vm } = status.snapshot;
   const source = { namespace: vm.namespace, name: vm.name, uuid: vm.uuid, hasUserData: vm.hasUserData };
   const lineage = lineageUpTo(backup, known);
   return { id, backup: metadata.name, repository: spec.repository, snapshot, takenAt, source, files, lineage };

@@ -1,10 +1,10 @@
 /** How a restore from a repository shows in the phase, the conditions and the events of its VM. */
 import type { Restore } from '../../../crds/compute/restore.ts';
 import type { Cause } from '../../cause.ts';
+import { outcomeOf } from '../../restic/outcome.ts';
+import { DAMAGED } from '../../restic/protocol.ts';
+import { UEFI_FILE } from '../../restic/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from '../observation.ts';
-import { outcomeOf } from '../restic/outcome.ts';
-import { DAMAGED } from '../restic/protocol.ts';
-import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
 import { activeRestore, awaitsUserData, bytesOf, fieldOf, fileOf } from './record.ts';
 import { formatRecoverCommand } from './recover.ts';

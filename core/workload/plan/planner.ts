@@ -18,6 +18,7 @@ import {
   getUnconfirmedUpdateBlockers,
   summarizeBlockers,
 } from './blockers.ts';
+import { keepLockedRevisions, waitForLocks } from './claim-locks.ts';
 import { countPods } from './counts.ts';
 import { checkCreationDeadline } from './creation-deadline.ts';
 import { addAvoidedNodes, reportFailingNodes } from './failed-starts/failing-nodes.ts';
@@ -159,10 +160,11 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
 /** In outage mode, the revisions are still changed after the plan. */
 function keepWorlds(snapshot: PlanSnapshot, decision: Decision): Decision {
   const { input, worlds, limits, old, target } = snapshot;
-  if (input.isOutage) return decision;
   const broken = old.filter((view) => worlds.keeps(view.name) && isBrokenSupersededPod(view, snapshot));
   const repairs = new Map(broken.map(({ uid }) => [uid, target]));
-  return { ...decision, moves: worlds.apply(decision.moves, limits.partition, repairs) };
+  const wanted = keepLockedRevisions(input, decision.moves);
+  const moves = input.isOutage ? wanted : worlds.apply(wanted, limits.partition, repairs);
+  return { ...decision, ...waitForLocks(input, { moves, blockers: decision.blockers }) };
 }
 
 /** A GameStatefulSet reports its terminating pods itself. */

@@ -1,5 +1,6 @@
 /** The planner's input and output types. Pod templates stay inside activities and never enter workflow history. */
 
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
@@ -231,6 +232,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   unselected?: Pod[];
   /** Pods of other owners, or of none, that may use a new pod's claims. Read only if a create or an update depends on them. */
   otherPods?: Pod[];
+  /** The backups that lock a claim of the namespace. */
+  locks?: readonly ComputeNodeBackup[];
   /** The stored spec has a `maxSurge`, which outage mode has removed from `workload`. */
   hasSurgeInSpec?: boolean;
   /** Names that a GameStatefulSet needs, but that are taken by pods it does not own. */

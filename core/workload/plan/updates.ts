@@ -14,6 +14,8 @@ import {
   withoutRestart,
 } from '../../pods/in-place/diff.ts';
 import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
+import { listWriters } from '../../pods/worlds.ts';
+import { findBackupHold } from '../../restic/on-stop.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
 import { buildRestartMove } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -66,6 +68,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     withRunningRequirement,
     withResizeOutcome,
     withGateRequirement,
+    withBackupRequirement,
   ];
   return (view) => {
     let diff = compare(view.revision);
@@ -102,6 +105,13 @@ function withGateRequirement(snapshot: PlanSnapshot, view: PodView, diff: Revisi
   if (isHotPatch(snapshot, view, diff)) return diff;
   const cause = 'it was created under RollingUpdate, without the gate that takes it out of service for a restart';
   return { kind: 'other', where: 'spec.readinessGates', cause };
+}
+
+/** The kubelet would start the new container as soon as the old one has exited, and leave no time for the backup. */
+function withBackupRequirement(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
+  if (diff.kind !== 'images' || snapshot.input.workload.spec.backupOnStop === undefined) return diff;
+  const restartsWriter = listPatchedContainers(diff).some((name) => listWriters(view.pod).includes(name));
+  return restartsWriter && !isHotPatch(snapshot, view, diff) ? { ...diff, kind: 'restart' } : diff;
 }
 
 export const isInPlaceStrategy = ({ input }: PlanSnapshot): boolean => updatesInPlace(input.workload);
@@ -157,6 +167,8 @@ export const buildRecreation = (view: PodView, reason: string, permit: StopPermi
 function recreate(snapshot: PlanSnapshot, view: PodView, hookCause?: HookCause): PodDecision {
   const blocker = findVolumeBlocker(snapshot.input, view.name, snapshot.target);
   if (blocker !== undefined) return { blocker };
+  const hold = findBackupHold(view.pod, snapshot.input.workload.spec.backupOnStop);
+  if (hold !== undefined) return { blocker: { ...hold, pod: view.name } };
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
   const reason = `${view.revision} becomes ${snapshot.target}`;
   return planStop(snapshot, view, {

@@ -2,11 +2,12 @@
  * Holds back a new pod while another server may still write to its world. ReadWriteOnce does not do that,
  * because the pods of one node can share a claim. See docs/guides/worlds.md#one-server-per-volume.
  */
+
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
-import { isTerminal, isTerminating } from '../../pods/predicates.ts';
+import { awaitsBackup, isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { mountsVolumeClaims, volumeClaimNames } from '../../pods/volume-claims.ts';
 import {
   holds,
@@ -19,6 +20,7 @@ import {
   takeoverEndMs,
 } from '../../pods/world-lock.ts';
 import { describeWorld, listWorlds, listWorldsFor, type World, worldKey, worldsOf } from '../../pods/worlds.ts';
+import { planBackupKeys } from '../../restic/on-stop.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { controllerOf, isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -53,11 +55,13 @@ export function withWorldLock(pod: Pod, workload: GameWorkload): Pod {
     return added.length === 0 ? own : { ...own, ...Object.fromEntries(added) };
   };
   const { metadata } = pod;
+  const backup = planBackupKeys(pod, workload.spec.backupOnStop, () => false);
   return {
     ...pod,
     metadata: {
       ...metadata,
-      labels: add(metadata.labels, labels),
+      labels: add(metadata.labels, { ...labels, ...backup.labels }),
+      ...(backup.finalizers && { finalizers: backup.finalizers }),
       annotations: add(metadata.annotations, annotations),
     },
   };
@@ -122,12 +126,12 @@ function explainWait(
 /** Each of a thousand moves can ask about the same thousands of pods. */
 const writersByList = new WeakMap<Pod[], Map<string, Pod[]>>();
 
-/** The pods that can write to each world. One that has ended runs no container, even if a finalizer keeps it. */
+/** The pods that can write to each world. One that has ended counts only until its claims are backed up. */
 function indexWriters(pods: Pod[]): Map<string, Pod[]> {
   const known = writersByList.get(pods);
   if (known !== undefined) return known;
   const writers = new Map<string, Pod[]>();
-  for (const pod of pods.filter((each) => !isTerminal(each)))
+  for (const pod of pods.filter((each) => !isTerminal(each) || awaitsBackup(each)))
     for (const world of listWorlds(pod.spec)) writers.getOrInsert(worldKey(world), []).push(pod);
   writersByList.set(pods, writers);
   return writers;

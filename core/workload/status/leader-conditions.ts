@@ -13,6 +13,7 @@ export const PATH_CONDITION = 'PathClosed';
 export const ADDRESS_CONDITION = 'AddressMissing';
 export const START_CONDITION = 'StartBlocked';
 export const DRAINED_CONDITION = 'WorldOnDrainedNode';
+export const BACKUP_CONDITION = 'BackupFailed';
 /** In their order in a status. */
 const TYPES = [
   VOLUME_CONDITION,
@@ -20,6 +21,7 @@ const TYPES = [
   ADDRESS_CONDITION,
   START_CONDITION,
   DRAINED_CONDITION,
+  BACKUP_CONDITION,
   OUTAGE_CONDITION,
 ] as const;
 

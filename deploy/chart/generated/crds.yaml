@@ -1366,6 +1366,14 @@ spec:
                     retry:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
+                backupOnStop:
+                  description: A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and no other version starts on them without that backup. Updates recreate such pods.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 revisionHistoryLimit:
                   description: Number of unused ControllerRevisions to keep for rollback. Defaults to 10.
                   type: integer
@@ -3340,6 +3348,14 @@ spec:
                     retry:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
+                backupOnStop:
+                  description: A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and no other version starts on them without that backup. Updates recreate such pods.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 revisionHistoryLimit:
                   description: Number of unused ControllerRevisions to keep for rollback. Defaults to 10.
                   type: integer
@@ -9412,7 +9428,7 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
-                      description: The point in time at which all disks were captured.
+                      description: The point in time at which all disks were captured, or the copy of a claim began.
                     source:
                       type: object
                       required:
@@ -10220,7 +10236,7 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: The point in time at which all disks were captured.
+                              description: The point in time at which all disks were captured, or the copy of a claim began.
                             source:
                               type: object
                               required:
@@ -10889,6 +10905,9 @@ spec:
         - name: VM
           type: string
           jsonPath: .spec.computeNode
+        - name: CLAIM
+          type: string
+          jsonPath: .spec.claim
         - name: PHASE
           type: string
           jsonPath: .status.phase
@@ -10926,7 +10945,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: ComputeNodeBackup is a copy of a ComputeNode as of one instant. It fails unless it gets every disk that the VM does not exclude. The data of a backup in a repository stays when the object is deleted. Any other backup can store only the root disk, in a PersistentVolumeClaim that is deleted with the object.
+          description: ComputeNodeBackup is a copy of a claim, or of a ComputeNode as of one instant. It fails unless it gets every file, or every disk that the VM does not exclude. The data of a backup in a repository stays when the object is deleted. Any other backup can store only the root disk, in a PersistentVolumeClaim that is deleted with the object.
           type: object
           required:
             - spec
@@ -10944,17 +10963,58 @@ spec:
             spec:
               description: Specification of the ComputeNodeBackup.
               type: object
-              required:
-                - computeNode
               x-kubernetes-validations:
+                - rule: has(self.computeNode) != has(self.claim)
+                  message: Set either computeNode or claim.
+                  reason: FieldValueRequired
                 - rule: "!has(self.snapshot) || has(self.repository)"
-                  message: A snapshot requires a repository.
+                  message: The field snapshot requires repository.
                   reason: FieldValueRequired
                   fieldPath: .repository
+                - rule: "!has(self.claim) || has(self.repository)"
+                  message: The field claim requires repository.
+                  reason: FieldValueRequired
+                  fieldPath: .repository
+                - rule: "!has(self.hooks) || has(self.claim)"
+                  message: The field hooks requires claim.
+                  reason: FieldValueRequired
+                  fieldPath: .claim
+                - rule: "!has(self.stop) || has(self.claim)"
+                  message: The field stop requires claim.
+                  reason: FieldValueRequired
+                  fieldPath: .claim
+                - rule: "!has(self.atStop) || has(self.claim)"
+                  message: The field atStop requires claim.
+                  reason: FieldValueRequired
+                  fieldPath: .claim
+                - rule: "!has(self.restore) || has(self.stop)"
+                  message: The field restore requires stop.
+                  reason: FieldValueRequired
+                  fieldPath: .stop
+                - rule: "!has(self.hooks) || !has(self.stop)"
+                  message: The field hooks cannot be combined with stop.
+                  reason: FieldValueInvalid
+                  fieldPath: .hooks
+                - rule: "!has(self.atStop) || !has(self.stop)"
+                  message: The field atStop cannot be combined with stop.
+                  reason: FieldValueInvalid
+                  fieldPath: .atStop
+                - rule: "!has(self.snapshot) || !has(self.stop)"
+                  message: The field snapshot cannot be combined with stop.
+                  reason: FieldValueInvalid
+                  fieldPath: .snapshot
+                - rule: "!has(self.storageClassName) || !has(self.claim)"
+                  message: The field storageClassName cannot be combined with claim.
+                  reason: FieldValueInvalid
+                  fieldPath: .storageClassName
                 - rule: "has(self.computeNode) ? has(oldSelf.computeNode) && self.computeNode == oldSelf.computeNode : !has(oldSelf.computeNode)"
                   message: The field computeNode is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .computeNode
+                - rule: "has(self.claim) ? has(oldSelf.claim) && self.claim == oldSelf.claim : !has(oldSelf.claim)"
+                  message: The field claim is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .claim
                 - rule: "has(self.repository) ? has(oldSelf.repository) && self.repository == oldSelf.repository : !has(oldSelf.repository)"
                   message: The field repository is immutable.
                   reason: FieldValueInvalid
@@ -10967,17 +11027,41 @@ spec:
                   message: The field storageClassName is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .storageClassName
+                - rule: "has(self.hooks) ? has(oldSelf.hooks) && self.hooks == oldSelf.hooks : !has(oldSelf.hooks)"
+                  message: The field hooks is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .hooks
+                - rule: "has(self.stop) ? has(oldSelf.stop) && self.stop == oldSelf.stop : !has(oldSelf.stop)"
+                  message: The field stop is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .stop
+                - rule: "has(self.restore) ? has(oldSelf.restore) && self.restore == oldSelf.restore : !has(oldSelf.restore)"
+                  message: The field restore is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .restore
+                - rule: "has(self.atStop) ? has(oldSelf.atStop) && self.atStop == oldSelf.atStop : !has(oldSelf.atStop)"
+                  message: The field atStop is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .atStop
               properties:
                 computeNode:
+                  description: Name of the running or stopped ComputeNode in this namespace. Immutable.
                   type: string
                   maxLength: 253
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
-                  description: Name of the running or stopped ComputeNode in this namespace. Immutable.
+                claim:
+                  description: "Instead of `computeNode`: a PersistentVolumeClaim in this namespace, with all its files. Immutable."
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 repository:
-                  description: A ComputeBackupRepository in this namespace, in which to store the whole VM. If absent, the root disk is backed up to a PersistentVolumeClaim, and the backup fails unless the VM excludes all its data disks. Immutable.
+                  description: A ComputeBackupRepository in this namespace, in which to store the claim or the whole VM. If absent, the root disk is backed up to a PersistentVolumeClaim, and the backup fails unless the VM excludes all its data disks. Immutable.
                   type: string
                   maxLength: 253
                   x-kubernetes-validations:
@@ -11000,13 +11084,213 @@ spec:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
+                hooks:
+                  description: Run around the copy, if a server runs on the claim. Immutable.
+                  type: object
+                  properties:
+                    before:
+                      description: Makes the game save and then stop writing. If it fails, so does the backup.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                    after:
+                      description: Undoes `before`. It runs whatever has failed, and is repeated until it succeeds or the game ends.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                stop:
+                  description: "Stops the claim's servers first, once their players have left. It needs the label `compute.holdfast.dev/lock: all`, which keeps new pods off the claim. Immutable."
+                  type: object
+                  required:
+                    - user
+                    - notAfter
+                  properties:
+                    user:
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      description: The author's user name, as `kubectl auth whoami` prints it.
+                    reason:
+                      description: Recorded in the audit.
+                      type: string
+                      maxLength: 1024
+                    notAfter:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Nothing is done unless it begins by then, so a copy of the object cannot act again.
+                    hold:
+                      description: If true, the claim stays locked after a success, until `holdfast unlock`.
+                      type: boolean
+                    revisions:
+                      description: The revisions that a rollback leaves. After a success they cannot start on the claim, and after a failure only they can.
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                restore:
+                  description: Restores another backup to the claim afterwards, as `holdfast restore` does. Immutable.
+                  type: object
+                  required:
+                    - backup
+                  properties:
+                    backup:
+                      type: string
+                      maxLength: 253
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                          message: The name must contain only lower case letters, digits, - and dots.
+                          reason: FieldValueInvalid
+                      description: The ComputeNodeBackup whose files replace the claim's.
+                    skipBackup:
+                      description: If true, the present files are not backed up first, and are lost.
+                      type: boolean
+                atStop:
+                  description: Set by Holdfast on the backups of `backupOnStop`. Immutable.
+                  type: object
+                  required:
+                    - when
+                    - server
+                  properties:
+                    when:
+                      type: string
+                      enum:
+                        - Before
+                        - After
+                      description: "`Before` while the stop waits, or `After` the exit of the game."
+                    server:
+                      type: object
+                      required:
+                        - workload
+                        - runAsUser
+                      description: The server that stops.
+                      properties:
+                        workload:
+                          type: string
+                          maxLength: 320
+                          description: The kind and name of its workload, such as `Deployment/minecraft`.
+                        pod:
+                          description: Name of the pod. Absent if the workload had none.
+                          type: string
+                          maxLength: 253
+                        podUid:
+                          description: Its UID.
+                          type: string
+                          maxLength: 253
+                        revision:
+                          description: Name of its ControllerRevision or ReplicaSet.
+                          type: string
+                          maxLength: 253
+                        image:
+                          description: The image that wrote to the claim, with its digest if known.
+                          type: string
+                          maxLength: 1024
+                        runAsUser:
+                          type: integer
+                          description: The user as which the files are read and restored.
+                          minimum: 0
+                          format: int64
+                        runAsGroup:
+                          description: Its group.
+                          type: integer
+                          minimum: 0
+                          format: int64
+                        fsGroup:
+                          description: The group that owns the volume.
+                          type: integer
+                          minimum: 0
+                          format: int64
+                        supplementalGroups:
+                          description: Its further groups.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            format: int64
             status:
               description: Most recently observed state. Written by the controller.
               default:
                 observedGeneration: -1
                 phase: Pending
                 reason: WaitingForController
-                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+                message: Waiting for the controller. For a VM, that needs --vms (chart value vm.enabled)
               type: object
               properties:
                 observedGeneration:
@@ -11015,7 +11299,7 @@ spec:
                   minimum: -1
                   format: int64
                 phase:
-                  description: A `Failed` backup stays so, but a schedule may create another. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read.
+                  description: A `Failed` backup stays so, but a schedule may create another. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read. `Skipped` if a restore had no files to back up first.
                   type: string
                   enum:
                     - Pending
@@ -11024,6 +11308,7 @@ spec:
                     - Failed
                     - Lost
                     - Unknown
+                    - Skipped
                     - Terminating
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
@@ -11137,7 +11422,6 @@ spec:
                   required:
                     - id
                     - takenAt
-                    - vm
                     - files
                   properties:
                     id:
@@ -11152,8 +11436,9 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
-                      description: The point in time at which all disks were captured.
+                      description: The point in time at which all disks were captured, or the copy of a claim began.
                     vm:
+                      description: What is needed to create the VM again. Absent for a claim.
                       type: object
                       required:
                         - namespace
@@ -11163,7 +11448,6 @@ spec:
                         - manifest
                         - claims
                         - hasUserData
-                      description: What is needed to create the VM again.
                       properties:
                         namespace:
                           type: string
@@ -11266,6 +11550,118 @@ spec:
                                 type: string
                                 maxLength: 64
                                 format: date-time
+                    world:
+                      description: The claim, and the server that ran on it. Absent for a VM.
+                      type: object
+                      required:
+                        - namespace
+                        - name
+                        - uuid
+                        - size
+                        - accessModes
+                        - consistency
+                      properties:
+                        namespace:
+                          type: string
+                          maxLength: 253
+                          description: Namespace of the claim.
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: The name must contain only lower case letters, digits, - and dots.
+                              reason: FieldValueInvalid
+                          description: Its name.
+                        uuid:
+                          type: string
+                          maxLength: 253
+                          description: "Identifies the world: the UID of its first claim."
+                        clusterUid:
+                          description: UID of the `kube-system` namespace of the cluster that took the backup.
+                          type: string
+                          maxLength: 253
+                        size:
+                          type: string
+                          maxLength: 64
+                          description: Size of the claim, as a quantity.
+                        storageClassName:
+                          description: Its StorageClass.
+                          type: string
+                          maxLength: 253
+                        accessModes:
+                          maxItems: 4
+                          type: array
+                          description: Its access modes.
+                          items:
+                            type: string
+                            maxLength: 253
+                        labels:
+                          description: Its labels.
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 253
+                        server:
+                          description: The server that ran on it, or last did.
+                          type: object
+                          required:
+                            - workload
+                            - runAsUser
+                          properties:
+                            workload:
+                              type: string
+                              maxLength: 320
+                              description: The kind and name of its workload, such as `Deployment/minecraft`.
+                            pod:
+                              description: Name of the pod. Absent if the workload had none.
+                              type: string
+                              maxLength: 253
+                            podUid:
+                              description: Its UID.
+                              type: string
+                              maxLength: 253
+                            revision:
+                              description: Name of its ControllerRevision or ReplicaSet.
+                              type: string
+                              maxLength: 253
+                            image:
+                              description: The image that wrote to the claim, with its digest if known.
+                              type: string
+                              maxLength: 1024
+                            runAsUser:
+                              type: integer
+                              description: The user as which the files are read and restored.
+                              minimum: 0
+                              format: int64
+                            runAsGroup:
+                              description: Its group.
+                              type: integer
+                              minimum: 0
+                              format: int64
+                            fsGroup:
+                              description: The group that owns the volume.
+                              type: integer
+                              minimum: 0
+                              format: int64
+                            supplementalGroups:
+                              description: Its further groups.
+                              maxItems: 64
+                              type: array
+                              items:
+                                type: integer
+                                minimum: 0
+                                format: int64
+                        consistency:
+                          type: string
+                          enum:
+                            - Stopped
+                            - Held
+                            - Running
+                          description: As `status.consistency`, when the copy began.
+                        isAfterStop:
+                          description: True if it has all that this server has saved.
+                          type: boolean
                     files:
                       maxItems: 10
                       type: array
@@ -11303,12 +11699,14 @@ spec:
                   maximum: 2147483647
                   format: int32
                 consistency:
+                  description: "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent if the backup has not recorded it. For a claim: `Stopped` if no pod could write to it, `Held` between the hooks, and otherwise `Running`."
                   type: string
                   enum:
                     - Frozen
                     - Stopped
                     - Crash
-                  description: "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent if the backup has not recorded it."
+                    - Held
+                    - Running
                 freezeError:
                   description: Why the file systems were not frozen.
                   type: string
@@ -11320,6 +11718,140 @@ spec:
                     - Disabled
                     - Suspended
                     - Unanswered
+                server:
+                  description: The server of the claim.
+                  type: object
+                  required:
+                    - workload
+                    - runAsUser
+                  properties:
+                    workload:
+                      type: string
+                      maxLength: 320
+                      description: The kind and name of its workload, such as `Deployment/minecraft`.
+                    pod:
+                      description: Name of the pod. Absent if the workload had none.
+                      type: string
+                      maxLength: 253
+                    podUid:
+                      description: Its UID.
+                      type: string
+                      maxLength: 253
+                    revision:
+                      description: Name of its ControllerRevision or ReplicaSet.
+                      type: string
+                      maxLength: 253
+                    image:
+                      description: The image that wrote to the claim, with its digest if known.
+                      type: string
+                      maxLength: 1024
+                    runAsUser:
+                      type: integer
+                      description: The user as which the files are read and restored.
+                      minimum: 0
+                      format: int64
+                    runAsGroup:
+                      description: Its group.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    fsGroup:
+                      description: The group that owns the volume.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                    supplementalGroups:
+                      description: Its further groups.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 0
+                        format: int64
+                hold:
+                  description: Set from the start of `spec.hooks.before` until `after` has succeeded.
+                  type: object
+                  required:
+                    - stage
+                    - pod
+                    - podUid
+                    - process
+                    - hookRun
+                  properties:
+                    stage:
+                      type: string
+                      enum:
+                        - Before
+                        - Held
+                        - After
+                      description: "`Before` or `After` while that hook runs, and `Held` between."
+                    pod:
+                      type: string
+                      maxLength: 253
+                      description: Name of the server.
+                    podUid:
+                      type: string
+                      maxLength: 253
+                      description: Its UID.
+                    process:
+                      type: string
+                      maxLength: 253
+                      description: Identifies its containers. After a restart, the game is no longer held.
+                    hookRun:
+                      type: string
+                      maxLength: 253
+                      description: The latest HookRun.
+                    failures:
+                      description: How often `after` has failed.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    failedAt:
+                      description: Time of the latest failure, until the hook runs again.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                    message:
+                      description: Its cause.
+                      type: string
+                      maxLength: 4096
+                restore:
+                  description: How far `spec.restore` is.
+                  type: object
+                  required:
+                    - phase
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Pending
+                        - Restoring
+                        - Completed
+                        - Failed
+                      description: "`Pending` while it waits for its turn or for a server."
+                    reason:
+                      description: Machine-readable cause of the phase, in CamelCase.
+                      type: string
+                      maxLength: 253
+                    message:
+                      description: Human-readable cause of the phase.
+                      type: string
+                      maxLength: 4096
+                    snapshot:
+                      description: restic's ID of the snapshot that is restored.
+                      type: string
+                      maxLength: 253
+                    startedAt:
+                      description: Start of the latest attempt. From then on the files may be a mix, until the phase is `Completed`.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                    completedAt:
+                      description: When all files were restored and verified.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 cluster:
                   description: Name of the ComputeCluster that has the claim or the restic pod, or `local`.
                   type: string
@@ -11351,8 +11883,6 @@ spec:
                   type: object
                   required:
                     - id
-                    - computeNode
-                    - computeNodeUid
                     - stage
                     - since
                   properties:
@@ -11361,13 +11891,13 @@ spec:
                       maxLength: 253
                       description: Identifies this attempt.
                     computeNode:
-                      type: string
-                      maxLength: 253
                       description: The ComputeNode that is backed up, or that is restored if the backup is complete.
-                    computeNodeUid:
                       type: string
                       maxLength: 253
+                    computeNodeUid:
                       description: Its UID.
+                      type: string
+                      maxLength: 253
                     stage:
                       type: string
                       enum:
@@ -11469,7 +11999,7 @@ spec:
                       maxLength: 64
                       format: date-time
                 conditions:
-                  description: "`Ready` while a VM can be restored from the backup, `Stalled` if it has failed or is lost, and `SharesNode` while its claim is on the same node as the disk."
+                  description: "`Ready` while the backup can be restored, `Stalled` if it has failed or is lost, `Restored` for `spec.restore`, `HookFailing` while `spec.hooks.after` fails, and `SharesNode` while its claim is on the same node as the disk."
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map
@@ -11610,7 +12140,7 @@ spec:
                 observedGeneration: -1
                 phase: Pending
                 reason: WaitingForController
-                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+                message: Waiting for the controller
               type: object
               properties:
                 observedGeneration:
@@ -11942,6 +12472,9 @@ spec:
         - name: VMS
           type: integer
           jsonPath: .status.computeNodes
+        - name: CLAIMS
+          type: integer
+          jsonPath: .status.claims
         - name: LAST_RUN
           type: date
           jsonPath: .status.lastRunAt
@@ -11959,7 +12492,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: ComputeBackupSchedule backs up VMs to a repository at set times, and removes their old backups. Deleting it keeps the backups.
+          description: ComputeBackupSchedule backs up VMs or claims to a repository at set times, and removes their old backups. Deleting it keeps the backups.
           type: object
           required:
             - spec
@@ -11990,7 +12523,7 @@ spec:
                       reason: FieldValueInvalid
                   description: Name of a ComputeBackupRepository in this namespace.
                 selector:
-                  description: Selects ComputeNodes of this namespace by their labels. Defaults to all.
+                  description: Selects ComputeNodes of this namespace by their labels. Defaults to all, or with `claimSelector` to none.
                   type: object
                   properties:
                     matchLabels:
@@ -12052,6 +12585,157 @@ spec:
                                 - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
                                   message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
                                   reason: FieldValueInvalid
+                claimSelector:
+                  description: Selects PersistentVolumeClaims of this namespace by their labels, also those without a pod. `{}` selects all.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that a pod must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        default: ""
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                    matchExpressions:
+                      description: Label requirements that a pod must all meet, in addition to `matchLabels`.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                          - operator
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: In and NotIn need values; Exists and DoesNotExist take none.
+                            reason: FieldValueInvalid
+                            fieldPath: .values
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                reason: FieldValueInvalid
+                            description: The label key that the requirement applies to.
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                          values:
+                            description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                  message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                  reason: FieldValueInvalid
+                hooks:
+                  description: The `hooks` of each backup of a claim.
+                  type: object
+                  properties:
+                    before:
+                      description: Makes the game save and then stop writing. If it fails, so does the backup.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                    after:
+                      description: Undoes `before`. It runs whatever has failed, and is repeated until it succeeds or the game ends.
+                      type: object
+                      required:
+                        - templateName
+                      properties:
+                        templateName:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: Name of a HookTemplate in the same namespace. If it does not exist, the workload reports `HookTemplateMissing`, and only operations that need this hook are blocked.
+                        args:
+                          description: Values for the HookTemplate's arguments. Undeclared arguments are dropped with a Warning event, unless they are built in, such as `PodName`.
+                          maxItems: 64
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - value
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of an argument that the HookTemplate declares.
+                              value:
+                                type: string
+                                maxLength: 65536
+                                description: Value of the argument. Overrides the value in the HookTemplate.
+                        activeDeadlineSeconds:
+                          description: Seconds from its start after which an unfinished HookRun ends with phase Error. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        ttlSecondsAfterFinished:
+                          description: Seconds after which the finished HookRun is deleted, once no pod or rollout needs its result. Defaults to the value in the HookTemplate.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
                 cron:
                   type: string
                   minLength: 1
@@ -12064,7 +12748,7 @@ spec:
                   minLength: 1
                   maxLength: 64
                 keep:
-                  description: Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays.
+                  description: Which backups of each VM or claim stay. Defaults to all. The newest good one always stays.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.last) || has(self.daily) || has(self.weekly) || has(self.monthly)
@@ -12096,7 +12780,7 @@ spec:
                       maximum: 1000
                       format: int32
                 storageClassName:
-                  description: The `storageClassName` of each backup.
+                  description: The `storageClassName` of each backup of a VM.
                   type: string
                   maxLength: 253
                   x-kubernetes-validations:
@@ -12116,6 +12800,12 @@ spec:
                   format: int64
                 computeNodes:
                   description: The number of ComputeNodes that the selector matches.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                claims:
+                  description: The number of claims that `claimSelector` matches.
                   type: integer
                   minimum: 0
                   maximum: 2147483647
@@ -14222,6 +14912,14 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                backupOnStop:
+                  description: A ComputeBackupRepository in this namespace. Each server's own claims are then backed up whenever its pod stops, and no other version starts on them without that backup. Updates recreate such pods.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
                 dependencies:
                   description: Other pods that the players need, such as a router or a tunnel. Their stops wait until the servers are empty.
                   minItems: 1
@@ -14295,7 +14993,7 @@ spec:
                   minimum: -1
                   format: int64
                 conditions:
-                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked` and `WorldOnDrainedNode` are those of a game workload."
+                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload."
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

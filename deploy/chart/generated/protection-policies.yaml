@@ -35,7 +35,7 @@ objects:
         - name: may-be-a-server
           expression: '!request.dryRun && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind in ["ReplicaSet", "StatefulSet"])'
         - name: lock-holds
-          expression: '!(params.status.phase in ["Succeeded", "Failed"] || has(params.metadata.deletionTimestamp) && params.status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False" && !has(c.reason)))'
+          expression: '"holdfast.dev/backup-on-stop" in params.metadata.?finalizers.orValue([]) || !(params.status.phase in ["Succeeded", "Failed"] || has(params.metadata.deletionTimestamp) && params.status.?conditions.orValue([]).exists(c, c.type == "Ready" && c.status == "False" && !has(c.reason)))'
       variables:
         - name: lines
           expression: params.?metadata.?annotations[?"holdfast.dev/locked-worlds"].orValue("").split("\n")

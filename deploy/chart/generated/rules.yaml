@@ -802,29 +802,11 @@ deployments:
         - delete
       resourceNames:
         - holdfast-probe
-vms:
+backups:
   - apiGroups:
       - compute.holdfast.dev
     resources:
-      - computenodes
       - computenodebackups
-    verbs:
-      - get
-      - list
-      - watch
-      - patch
-  - apiGroups:
-      - compute.holdfast.dev
-    resources:
-      - computenodes
-      - computenodebackups
-    verbs:
-      - create
-      - delete
-  - apiGroups:
-      - compute.holdfast.dev
-    resources:
-      - computeclusters
       - computebackuprepositories
       - computebackupschedules
     verbs:
@@ -834,11 +816,72 @@ vms:
   - apiGroups:
       - compute.holdfast.dev
     resources:
-      - computenodes/status
       - computenodebackups/status
-      - computeclusters/status
       - computebackuprepositories/status
       - computebackupschedules/status
+    verbs:
+      - update
+      - patch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodebackups
+    verbs:
+      - create
+      - patch
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
+  - apiGroups:
+      - ""
+    resources:
+      - serviceaccounts
+    verbs:
+      - create
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - rolebindings
+    verbs:
+      - create
+  - apiGroups:
+      - rbac.authorization.k8s.io
+    resources:
+      - clusterroles
+    verbs:
+      - bind
+    resourceNames:
+      - holdfast-vm-agent
+      - holdfast-restic
+vms:
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodes
+    verbs:
+      - get
+      - list
+      - watch
+      - patch
+      - create
+      - delete
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computeclusters
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodes/status
+      - computeclusters/status
     verbs:
       - update
       - patch

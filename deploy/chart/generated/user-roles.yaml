@@ -219,6 +219,27 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  name: holdfast-backup-author
+rules:
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodebackups
+      - computebackuprepositories
+      - computebackupschedules
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+      - deletecollection
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
   name: holdfast-lease-reader
 rules:
   - apiGroups:

@@ -93,6 +93,12 @@ spec:
             {{- if include "holdfast.hasAgonesSdk" . }}
             - {{ printf "--agones-sdk-image=%s" (include "holdfast.image" $image) | quote }}
             {{- end }}
+            - {{ printf "--restic-image=%s" (include "holdfast.image" $image) | quote }}
+            {{- with .Values.imagePullSecrets }}
+            {{- $names := list }}
+            {{- range . }}{{ $names = append $names .name }}{{ end }}
+            - {{ printf "--restic-pull-secrets=%s" (join "," $names) | quote }}
+            {{- end }}
             {{- with (.Values.allocator).listName }}
             - {{ printf "--agones-sdk-list-name=%s" . | quote }}
             {{- end }}

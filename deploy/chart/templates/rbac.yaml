@@ -7,7 +7,7 @@
 {{- if include "holdfast.hasAgonesSdk" . }}
   {{- $controllerRules = concat $controllerRules $generated.agonesSdk }}
 {{- end }}
-{{- $roles := dict "holdfast" $controllerRules "holdfast-finalizers" $generated.finalizers }}
+{{- $roles := dict "holdfast" $controllerRules "holdfast-finalizers" $generated.finalizers "holdfast-backups" $generated.backups }}
 {{- if (.Values.execHooks).enabled }}
   {{- $_ := set $roles "holdfast-exec-hooks" $generated.execHooks }}
 {{- end }}
@@ -68,7 +68,7 @@ subjects:
       {{- $_ := set $grant "alsoIn" (list "holdfast-vm-system") }}
     {{- end }}
   {{- end }}
-  {{- if and (not $.Values.hookSecrets) (has $name (list "holdfast" "holdfast-protection")) }}
+  {{- if and (not $.Values.hookSecrets) (has $name (list "holdfast" "holdfast-protection" "holdfast-backups")) }}
     {{- range $grant.rules }}
       {{- if has "secrets" .resources }}{{ $_ := set $grant "rules" (without $grant.rules .) }}{{ end }}
     {{- end }}

@@ -1,9 +1,9 @@
 /** The namespaces of installed.test.ts, with only the NetworkPolicies and permissions that the manual asks a user for. */
 import { join } from 'node:path';
-import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
-import { AGENT_ACCOUNT, NAME_LABEL, RESTIC_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { RESERVED_PORTS } from '../../../core/compute-node/pod-network.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
+import { AGENT_ACCOUNT, BACKUP_LABEL, RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { GAME_PORTS } from '../../../tools/devstack/arena/client.ts';
 import { CONTROL_PLANE_IP, findNodeOf } from '../../../tools/devstack/real-nodes/addresses.ts';
 import { GUEST_PORTS } from '../../../tools/devstack/vm/guest.ts';

@@ -2,8 +2,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BACKUP_LABEL, backupPodName } from '../../../core/compute-node/backup/names.ts';
+import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { POWER_STATUS_ANNOTATION, VM_CONTAINER } from '../../../core/compute-node/names.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findContainerProcess } from '../../../tools/devstack/real-nodes/processes.ts';
 import { GuestVm } from '../../../tools/devstack/vm/guest-vm.ts';

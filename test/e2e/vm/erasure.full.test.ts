@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { DISK_ROOT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
-import { RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
+import { RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { findContainerProcess } from '../../../tools/devstack/real-nodes/processes.ts';
 import { S3_PREREQUISITES } from '../../../tools/devstack/s3.ts';
 import { backupManifest } from '../../../tools/devstack/vm/backups.ts';

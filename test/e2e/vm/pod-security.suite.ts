@@ -2,7 +2,7 @@
 import { cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { AGENT_ACCOUNT } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { buildBinaries } from '../../../tools/devstack/build.ts';

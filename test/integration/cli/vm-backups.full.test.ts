@@ -4,11 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { USED_BY_LABEL } from '../../../core/compute-node/names.ts';
-import {
-  FORGET_ANNOTATION,
-  RESTORE_OF_ANNOTATION,
-  RESTORED_ANNOTATION,
-} from '../../../core/compute-node/restic/listed.ts';
+import { FORGET_ANNOTATION, RESTORE_OF_ANNOTATION, RESTORED_ANNOTATION } from '../../../core/restic/listed.ts';
 import type { Devstack } from '../../../tools/devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -21,7 +17,7 @@ let admin: Commands;
 let author: Commands;
 
 const snapshot = snapshotOf({ dataDisks: [{ name: 'logs', claimName: 'logs' }] }, [{ dataDisk: 'logs' }]);
-snapshot.vm.namespace = NAMESPACE;
+snapshot.vm!.namespace = NAMESPACE;
 
 const holdfast = (line: string) => author.holdfast(...line.split(' '));
 const listCreated = async () => (await admin.kubectl('get', 'pvc,computenodes', '-o', 'name')).trim();

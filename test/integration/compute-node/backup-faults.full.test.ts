@@ -3,8 +3,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
-import { NODE_REPORT_ANNOTATION, RESTIC_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
-import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
+import { taskIdOf, taskSecretName } from '../../../core/restic/pod.ts';
 import {
   REPOSITORY_LABEL,
   REQUIRED_KEYS,
@@ -12,7 +13,7 @@ import {
   type ResticReport,
   SNAPSHOT_SOURCE_ANNOTATION,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+} from '../../../core/restic/protocol.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeBackupRepositories, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -1,7 +1,7 @@
 /** Backups on simulated nodes. */
 
 import { expect, vi } from 'vitest';
-import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';

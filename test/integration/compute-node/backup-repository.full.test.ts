@@ -1,10 +1,11 @@
 /** Backups with simulated agents. The tests write the reports of the restic pods, and depend on their order. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { BACKUP_LABEL, backupPodName, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
+import { backupPodName, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
 import { POWER_REQUEST_ANNOTATION } from '../../../core/compute-node/names.ts';
-import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
-import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { SCHEDULE_LABEL } from '../../../core/restic/listed.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
+import { taskIdOf, taskSecretName } from '../../../core/restic/pod.ts';
 import {
   type BackupTask,
   REPOSITORY_LABEL,
@@ -13,7 +14,7 @@ import {
   type ResticReport,
   SNAPSHOT_SOURCE_ANNOTATION,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+} from '../../../core/restic/protocol.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups, computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';

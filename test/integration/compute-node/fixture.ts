@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { parse } from 'yaml';
-import { AGENT_ACCOUNT, NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import { vmBaselinePolicyObjects } from '../../../deploy/manifests/baseline-policy.ts';
 import { vmAccessObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';

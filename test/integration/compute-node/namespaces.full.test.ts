@@ -2,14 +2,15 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { AGENT_ACCOUNT, NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
-import { type Cron, parseCron } from '../../../core/compute-node/schedule/cron.ts';
+import { type Cron, parseCron } from '../../../core/backups/schedule/cron.ts';
+import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { writeControllerKubeconfig } from '../../../tools/devstack/operator.ts';
-import { ensureSchedule, listSchedules } from '../../../workers/compute-node/schedule/temporal-schedules.ts';
+import { ensureSchedule, listSchedules } from '../../../workers/backups/schedule/temporal-schedules.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { IMAGE } from '../install/render-chart.ts';

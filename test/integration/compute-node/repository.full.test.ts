@@ -1,17 +1,17 @@
 /** A repository whose only VM node is tainted and in a member cluster. The tests write the pods' reports, and depend on their order. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { FAIL_ACTION } from '../../../core/compute-node/event-actions.ts';
-import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
-import { taskPodName, VERIFY_ANNOTATION } from '../../../core/compute-node/repository/names.ts';
-import { FORGET_ANNOTATION, SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
-import { taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { taskPodName, VERIFY_ANNOTATION } from '../../../core/backups/repository/names.ts';
+import { FAIL_ACTION } from '../../../core/restic/event-actions.ts';
+import { FORGET_ANNOTATION, SCHEDULE_LABEL } from '../../../core/restic/listed.ts';
+import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
+import { taskSecretName } from '../../../core/restic/pod.ts';
 import {
   type Listing,
   type ListTask,
   REPOSITORY_LABEL,
   RESTIC_REPORT_ANNOTATION,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+} from '../../../core/restic/protocol.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeBackupRepositories, computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';

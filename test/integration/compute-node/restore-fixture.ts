@@ -4,13 +4,13 @@ import { randomUUID } from 'node:crypto';
 import { copyFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
-import { taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { taskSecretName } from '../../../core/restic/pod.ts';
 import {
   RESTIC_REPORT_ANNOTATION,
   RESTORES_LABEL,
   type ResticReport,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+} from '../../../core/restic/protocol.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';

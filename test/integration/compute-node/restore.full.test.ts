@@ -3,7 +3,7 @@ import { createCipheriv, randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { deliveredSequence } from '../../../core/compute-node/observation.ts';
 import { targetNodeOf } from '../../../core/compute-node/pod/node-affinity.ts';
-import { RESTORE_OF_ANNOTATION, RESTORED_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import { RESTORE_OF_ANNOTATION, RESTORED_ANNOTATION } from '../../../core/restic/listed.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';

@@ -1,16 +1,12 @@
 /** Schedules on a real Temporal. No restic pod takes the backups. Tests that wait for the clock run at once. */
 import { afterAll, beforeAll, test } from 'vitest';
-import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
-import {
-  REPOSITORY_LABEL,
-  REQUIRED_KEYS,
-  RESTIC_REPORT_ANNOTATION,
-} from '../../../core/compute-node/restic/protocol.ts';
-import { type Cron, nextDueMs, parseCron } from '../../../core/compute-node/schedule/cron.ts';
+import { type Cron, nextDueMs, parseCron } from '../../../core/backups/schedule/cron.ts';
+import { SCHEDULE_LABEL } from '../../../core/restic/listed.ts';
+import { REPOSITORY_LABEL, REQUIRED_KEYS, RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeBackupSchedules, computeNodeBackups, pods } from '../../../kubernetes/resource-types.ts';
-import { ensureSchedule, listSchedules } from '../../../workers/compute-node/schedule/temporal-schedules.ts';
+import { ensureSchedule, listSchedules } from '../../../workers/backups/schedule/temporal-schedules.ts';
 import { computeBackupScheduleId } from '../../../workflows/ids.ts';
 import { eventually } from '../../support/eventually.ts';
 import { nightly, offsite, snapshotOf } from '../../support/fixtures/backup-schedules.ts';

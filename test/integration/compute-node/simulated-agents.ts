@@ -9,7 +9,8 @@ import {
   type PowerRequest,
   type PowerStatus,
 } from '../../../core/compute-node/protocol.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
@@ -50,7 +51,7 @@ export async function createNodeAgent(client: KubernetesClient, nodeName: string
     },
     spec: {
       nodeName,
-      serviceAccountName: names.AGENT_ACCOUNT,
+      serviceAccountName: AGENT_ACCOUNT,
       tolerations: [{ operator: 'Exists' }],
       initContainers: [{ name: names.VM_CONTAINER, image: 'example/vm-runtime:1' }],
       containers: [{ name: names.AGENT_CONTAINER, image: 'example/vm-agent:1' }],

@@ -1,6 +1,7 @@
 /** Holdfast beside Flux's real controllers. The suites share one cluster, and each test has its own namespace. */
 import { afterAll, beforeAll } from 'vitest';
-import { AGENT_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import { vmAccessObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { installGatewayApi } from '../../../tools/devstack/gateway/crds.ts';
 import { commandsFor } from '../../support/commands.ts';

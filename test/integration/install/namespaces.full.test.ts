@@ -1,7 +1,7 @@
 /** A controller with the chart's permissions, while the list of namespaces changes. The tests depend on their order. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
 import { FINALIZER } from '../../../core/compute-node/names.ts';
+import { BACKUP_FINALIZER } from '../../../core/restic/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { writeControllerKubeconfig } from '../../../tools/devstack/operator.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';

@@ -1,9 +1,5 @@
 /** VMs with backups in the repository `offsite`. No restic pod runs, so the test writes its listing. */
-import {
-  REPOSITORY_LABEL,
-  REQUIRED_KEYS,
-  RESTIC_REPORT_ANNOTATION,
-} from '../../../core/compute-node/restic/protocol.ts';
+import { REPOSITORY_LABEL, REQUIRED_KEYS, RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';

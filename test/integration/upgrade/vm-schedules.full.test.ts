@@ -1,9 +1,9 @@
 /** A release's repository, schedule and backups in a bucket go on under this checkout, and so does their VM. */
 import { expect, test } from 'vitest';
-import { VERIFY_ANNOTATION } from '../../../core/compute-node/repository/names.ts';
-import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
-import { scheduledBackupName } from '../../../core/compute-node/schedule/run.ts';
+import { VERIFY_ANNOTATION } from '../../../core/backups/repository/names.ts';
+import { scheduledBackupName } from '../../../core/backups/schedule/run.ts';
+import { SCHEDULE_LABEL } from '../../../core/restic/listed.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { computeBackupSchedules, computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import { S3_PREREQUISITES } from '../../../tools/devstack/s3.ts';
 import { backupManifest, REPOSITORY, repositoryManifest } from '../../../tools/devstack/vm/backups.ts';

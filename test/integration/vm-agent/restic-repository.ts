@@ -7,14 +7,14 @@ import { dirname, join } from 'node:path';
 import { beforeAll, expect, onTestFinished } from 'vitest';
 import { TIME_LIMITS } from '../../../apps/vm-agent/restic/stall.ts';
 import { runTask, type TaskOptions } from '../../../apps/vm-agent/restic/task.ts';
-import type { OwnRetention, RetentionRule } from '../../../core/compute-node/restic/protocol.ts';
+import type { OwnRetention, RetentionRule } from '../../../core/restic/protocol.ts';
 import {
   type Maintenance,
   type ResticDirectories,
   type ResticReport,
   SOURCE_FILE,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+} from '../../../core/restic/protocol.ts';
 import { buildBinaries } from '../../../tools/devstack/build.ts';
 import { onPath } from '../../../tools/devstack/prerequisites.ts';
 import { run } from '../../../tools/devstack/run.ts';

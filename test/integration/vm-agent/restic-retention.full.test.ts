@@ -1,7 +1,9 @@
 /** Retention in a repository that two clusters write to, with real restic. */
+
 import { expect, test } from 'vitest';
-import type { OwnRetention } from '../../../core/compute-node/restic/protocol.ts';
-import { listExpired } from '../../../core/compute-node/restic/retention.ts';
+import type { OwnRetention } from '../../../core/restic/protocol.ts';
+import { subjectOf } from '../../../core/restic/record.ts';
+import { listExpired } from '../../../core/restic/retention.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { createFile, RESTIC_PREREQUISITES, TestRepository, UUID, useRestic } from './restic-repository.ts';
 
@@ -37,7 +39,7 @@ describeWith(RESTIC_PREREQUISITES, 'retention', () => {
       forgotten: [released],
       maintenanceError: undefined,
     });
-    expect(first.added.map(({ record }) => record.vm.clusterUid)).toEqual(['west', 'west']);
+    expect(first.added.map(({ record }) => subjectOf(record).clusterUid)).toEqual(['west', 'west']);
 
     const second = await expire([untagged, west, ...east, newest], { clusterUids: ['east', 'west'], foreign: [] });
     expect(second).toMatchObject({ total: 2, forgotten: [east[0], west, untagged] });

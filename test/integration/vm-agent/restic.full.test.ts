@@ -3,8 +3,8 @@ import { createDecipheriv, randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { readResticReport } from '../../../activities/compute-node/restic/report.ts';
-import { RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
+import { readResticReport } from '../../../activities/restic/report.ts';
+import { RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { run } from '../../../tools/devstack/run.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import {

@@ -3,14 +3,13 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import {
-  AGENT_ACCOUNT,
   DEFINITION_ANNOTATION,
   NODE_REPORT_ANNOTATION,
   POWER_REQUEST_ANNOTATION,
   POWER_STATUS_ANNOTATION,
-  RESTIC_ACCOUNT,
 } from '../../../core/compute-node/names.ts';
-import { RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
+import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
+import { RESTIC_REPORT_ANNOTATION } from '../../../core/restic/protocol.ts';
 import { connectApi } from '../../../tools/devstack/api.ts';
 import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../tools/devstack/binaries.ts';
 import type { Credentials } from '../../../tools/devstack/credentials.ts';

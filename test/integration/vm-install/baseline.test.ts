@@ -2,10 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { toDefinition } from '../../../core/compute-node/definition.ts';
-import { AGENT_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import type { PlacedVm } from '../../../core/compute-node/observation.ts';
 import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import { connectApi } from '../../../tools/devstack/api.ts';
 import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../tools/devstack/binaries.ts';

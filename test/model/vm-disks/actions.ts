@@ -5,10 +5,10 @@ import { applyRestore, planRestore } from '../../../apps/client/compute-node/res
 import { isMover } from '../../../core/compute-node/disks/mover.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import { erasePodRef, isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
-import { TAKE_OVER_ANNOTATION } from '../../../core/compute-node/restic/owner.ts';
 import { restoreStateOf } from '../../../core/compute-node/restore/state.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { TAKE_OVER_ANNOTATION } from '../../../core/restic/owner.ts';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';

@@ -1,13 +1,13 @@
 /** Kubernetes around one controller: nodes, the scheduler, kubelets, claims, evictions and the namespace's deletion. */
 
 import { randomUUID } from 'node:crypto';
-import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
 import { diskName, listMountedDisks, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import { isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { targetNodeOf } from '../../../core/compute-node/pod/node-affinity.ts';
-import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
+import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { CORDON_TAINT } from '../../../core/well-known-keys.ts';
 import { type ComputeNode, computeNodeSpecSchema } from '../../../crds/compute/compute-node.ts';
 import type { ConditionStatus, KubernetesObject, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';

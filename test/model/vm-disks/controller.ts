@@ -1,21 +1,25 @@
 /** The product's activities and leader tasks for one cluster. Only the workflows' loop and the watches are replaced. */
+
 import { setImmediate } from 'node:timers/promises';
 import { asyncLocalStorage, type Context } from '@temporalio/activity';
 import { vi } from 'vitest';
+import { BACKUP_INDEXES } from '../../../activities/backups/indexes.ts';
+import type { BackupPorts } from '../../../activities/backups/ports.ts';
+import { createRepositoryActivities } from '../../../activities/backups/repository/activities.ts';
+import { repositoryNeedsSync } from '../../../activities/backups/repository/sync.ts';
+import { createScheduleActivities } from '../../../activities/backups/schedule/activities.ts';
 import { createVmActivities } from '../../../activities/compute-node/activities.ts';
-import { createBackupActivities } from '../../../activities/compute-node/backup/activities.ts';
-import { BACKUP_INDEXES, VM_INDEXES } from '../../../activities/compute-node/backup/indexes.ts';
+import { createVmBackupActivities } from '../../../activities/compute-node/backup/activities.ts';
+import { VM_INDEXES } from '../../../activities/compute-node/backup/indexes.ts';
 import { ClusterBackups } from '../../../activities/compute-node/backup/objects.ts';
+import { toVmSources } from '../../../activities/compute-node/backup/sources.ts';
 import { backupNeedsSync } from '../../../activities/compute-node/backup/sync.ts';
 import { ClusterCache } from '../../../activities/compute-node/clusters/cache.ts';
 import type { VmPorts } from '../../../activities/compute-node/ports.ts';
 import { QemuProvider } from '../../../activities/compute-node/qemu/provider.ts';
-import { createRepositoryActivities } from '../../../activities/compute-node/repository/activities.ts';
-import { repositoryNeedsSync } from '../../../activities/compute-node/repository/sync.ts';
-import { ResticPods } from '../../../activities/compute-node/restic/pods.ts';
-import { createScheduleActivities } from '../../../activities/compute-node/schedule/activities.ts';
 import { needsSync } from '../../../activities/compute-node/sync.ts';
 import type { VmKey } from '../../../activities/compute-node/types.ts';
+import { ResticPods } from '../../../activities/restic/pods.ts';
 import type { VmCommand } from '../../../core/compute-node/commands.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -60,6 +64,7 @@ export class Controller {
   readonly #next = new Map<string, string | undefined>();
   /** The version at which each object was last checked. Checking all of them in every tick would take most of the time. */
   readonly #checked = new Map<string, unknown>();
+  readonly #backupPorts: BackupPorts;
   readonly #api: FakeApiServer;
   readonly #log: (line: string) => void;
   #leaderTasks: (() => void)[] = [];
@@ -82,11 +87,17 @@ export class Controller {
     });
     this.#api = api;
     this.#log = options.log;
+    this.#backupPorts = {
+      ...this.#ports,
+      timeoutMs: this.#ports.config.schedulingTimeoutMs,
+      local: { uid: this.#ports.clusters.localUid },
+      vms: toVmSources(this.#ports),
+    } as unknown as BackupPorts;
     this.#activities = {
       ...createVmActivities(this.#ports),
-      ...createBackupActivities(this.#ports),
-      ...createRepositoryActivities(this.#ports),
-      ...createScheduleActivities(this.#ports),
+      ...createVmBackupActivities(this.#ports),
+      ...createRepositoryActivities(this.#backupPorts),
+      ...createScheduleActivities(this.#backupPorts),
     };
     this.restart();
   }
@@ -132,7 +143,9 @@ export class Controller {
       await advance(each, 'syncBackup', version, () => backupNeedsSync(ports, each));
     }
     for (const each of ports.repositories.list())
-      await advance(each, 'syncRepository', this.#api.version, () => repositoryNeedsSync(ports, each.metadata));
+      await advance(each, 'syncRepository', this.#api.version, () =>
+        repositoryNeedsSync(this.#backupPorts, each.metadata),
+      );
   }
 
   /** Resolves to whether the command was accepted. */

@@ -1,7 +1,7 @@
 /** In a run about drains of backups, nothing but evictions and crashes of the controller gets in a backup's way. */
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
-import { isComplete } from '../../../core/compute-node/backup/observation.ts';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { isComplete } from '../../../core/restic/backup.ts';
 import { computeNodeBackups, computeNodes, pods } from '../../../kubernetes/resource-types.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -40,7 +40,7 @@ export async function checkBackupsComplete(cluster: Cluster, tick: () => Promise
       for (const vm of api.list(computeNodes))
         if (vm.spec.recoveryPolicy === 'Manual') await cluster.controller.send(vm, { name: 'start' });
     }
-    const listLate = () => listUnfinished(cluster).filter(({ spec }) => !isCordoned || hasPod(spec.computeNode));
+    const listLate = () => listUnfinished(cluster).filter(({ spec }) => !isCordoned || hasPod(spec.computeNode!));
     const mayComplete = () => listLate().some(({ status }) => status?.phase !== 'Failed');
     for (let left = MAX_TICKS; left > 0 && mayComplete(); left--) await tick();
     for (const { metadata, status } of listLate())

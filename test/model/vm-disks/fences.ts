@@ -1,7 +1,8 @@
 /** What is promised about a node that stops answering. Its guests may run until it is fenced, and not afterwards. */
-import { isOpen } from '../../../core/compute-node/backup/observation.ts';
+
 import { diskName, listDisksOf } from '../../../core/compute-node/disks/disk.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { isOpen } from '../../../core/restic/backup.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNodeBackups, computeNodes } from '../../../kubernetes/resource-types.ts';

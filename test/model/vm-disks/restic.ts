@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { TaskContext } from '../../../apps/vm-agent/restic/context.ts';
 import { list } from '../../../apps/vm-agent/restic/list.ts';
-import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { taskIdOf, taskSecretName } from '../../../core/restic/pod.ts';
 import {
   type BackupTask,
   DAMAGED,
@@ -14,8 +14,8 @@ import {
   type RestoreTask,
   SNAPSHOT_SOURCE_ANNOTATION,
   TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
-import { RECORD_VERSION, ROOT_FILE, snapshotHost, snapshotTags } from '../../../core/compute-node/restic/record.ts';
+} from '../../../core/restic/protocol.ts';
+import { RECORD_VERSION, ROOT_FILE, snapshotHost, snapshotTags } from '../../../core/restic/record.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { REPOSITORY_ID } from '../../support/fixtures/repository-listings.ts';

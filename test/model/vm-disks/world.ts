@@ -1,7 +1,7 @@
 /** What is true, whatever any status says: which copies of which data exist, and what people have asked for. */
 import type { DiskOwner } from '../../../core/compute-node/protocol.ts';
-import type { SnapshotRecord } from '../../../core/compute-node/restic/record.ts';
 import type { TransferReport } from '../../../core/compute-node/transfer.ts';
+import type { SnapshotRecord } from '../../../core/restic/record.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
 import { Random } from '../random.ts';

@@ -5,12 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { writeAtomically } from '../../../apps/vm-agent/files.ts';
-import {
-  type BackupTask,
-  type ResticReport,
-  SOURCE_FILE,
-  TASK_FILE,
-} from '../../../core/compute-node/restic/protocol.ts';
+import { type BackupTask, type ResticReport, SOURCE_FILE, TASK_FILE } from '../../../core/restic/protocol.ts';
 import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import { buildBinaries } from '../../devstack/build.ts';
 import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';

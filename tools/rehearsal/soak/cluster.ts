@@ -1,6 +1,7 @@
 /** The soak's cluster: kwok, the compiled controller, and stand-ins for a gateway, the VM agents and a game's API. */
 
-import { AGENT_ACCOUNT, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import { vmAccessObjects, vmControllerObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
 import { routeTypes } from '../../../kubernetes/resource-types.ts';

@@ -1,9 +1,11 @@
 /** Follows one copy between a backup's claim and a VM's pod, in either direction. */
 import type { BackupTransfer } from '../../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../../cause.ts';
+import { explainDeadNode } from '../../../pods/container-problems.ts';
 import { conditionOf, isTerminating } from '../../../pods/predicates.ts';
+import { isComplete } from '../../../restic/backup.ts';
 import { isAlive } from '../../migration/peer.ts';
-import { explainDeadNode, findContainerProblem } from '../../pod-problems.ts';
+import { findContainerProblem } from '../../pod-problems.ts';
 import type { TransferReport } from '../../transfer.ts';
 import { findCopyObstacle, READING_BACK } from '../active-copy.ts';
 import {
@@ -21,7 +23,7 @@ import {
 } from '../attempt.ts';
 import { precedesDeletion } from '../last-backup.ts';
 import { backupPodName } from '../names.ts';
-import { isComplete, isPodOfTransfer, type ObservedVm } from '../observation.ts';
+import { isPodOfTransfer, type ObservedVm } from '../observation.ts';
 import { findDeletionFailure } from '../obstacles.ts';
 import { reportOf } from '../reports.ts';
 

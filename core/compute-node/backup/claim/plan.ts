@@ -1,17 +1,12 @@
 /** The life of a backup in a claim: it is taken once, and then serves restores until it is deleted. */
 import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
+import { type Backup, type BackupPlanOptions, type BackupSummary, isComplete } from '../../../restic/backup.ts';
+import { BACKUP_FINALIZER } from '../../../restic/names.ts';
 import { DISK_MISSING } from '../../protocol.ts';
 import { DISK_DAMAGED } from '../../transfer.ts';
 import { type BackupDecision, summarizeDeletion } from '../decision.ts';
-import { BACKUP_FINALIZER } from '../names.ts';
-import {
-  type Backup,
-  type BackupObservation,
-  type BackupPlanOptions,
-  type BackupSummary,
-  isComplete,
-} from '../observation.ts';
+import type { BackupObservation } from '../observation.ts';
 import { adoptVolumeClaim } from './record.ts';
 import { advanceRestores, listDependents } from './restores.ts';
 import { sharesNode } from './shared-node.ts';

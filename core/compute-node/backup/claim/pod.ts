@@ -3,12 +3,14 @@
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../../crds/limit-range.ts';
+import { annotationFile } from '../../../pods/agent-pod.ts';
 import { withMeshOptOut } from '../../../pods/mesh.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
+import { type Backup, isComplete } from '../../../restic/backup.ts';
+import { AGENT_ACCOUNT, BACKUP_LABEL, TRANSFER_ANNOTATION } from '../../../restic/names.ts';
 import { canonicalJson } from '../../../util/canonical-json.ts';
 import { volumeClaimGiBFor } from '../../disks/volume-claim-size.ts';
 import {
-  AGENT_ACCOUNT,
   AGENT_CONTAINER,
   AGENT_IMAGE_ANNOTATION,
   DEFINITION_ANNOTATION,
@@ -20,11 +22,11 @@ import { podMemoryMiB } from '../../overhead.ts';
 import { type ContainerInput, initContainers, vmContainer } from '../../pod/containers.ts';
 import { qemuResources } from '../../pod/resources.ts';
 import { securityContext, userTolerations } from '../../pod/vm-pod.ts';
-import { annotationFile, commonVolumes, MOUNTS, rootVolumes } from '../../pod/volumes.ts';
+import { commonVolumes, MOUNTS, rootVolumes } from '../../pod/volumes.ts';
 import type { PodPatch } from '../../pod-updates.ts';
 import type { GuestConfig, NodeRuntime, PowerRequest, VmDefinition } from '../../protocol.ts';
-import { BACKUP_LABEL, backupPodName, GUEST_CONFIG_ANNOTATION, TRANSFER_ANNOTATION } from '../names.ts';
-import { type Backup, findTransferVm, isComplete, isPodOfTransfer, type ObservedVm } from '../observation.ts';
+import { backupPodName, GUEST_CONFIG_ANNOTATION } from '../names.ts';
+import { findTransferVm, isPodOfTransfer, type ObservedVm } from '../observation.ts';
 import { toPeer } from '../reports.ts';
 
 const STOPPED: PowerRequest = { state: 'Stopped', sequence: 1, mode: 'Hard', gracePeriodSeconds: 0 };

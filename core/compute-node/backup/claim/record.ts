@@ -4,11 +4,12 @@
  */
 import type { BackupRecord, BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
-import { type Backup, isComplete, type MarkedVolumeClaim } from '../observation.ts';
+import { type Backup, isComplete } from '../../../restic/backup.ts';
+import type { MarkedVolumeClaim } from '../observation.ts';
 
 export function toRecord({ spec, status }: Backup): BackupRecord {
   const { startedAt, completedAt = '', sizeGiB, firmware, source, checksum } = status;
-  return { computeNode: spec.computeNode, startedAt, completedAt, sizeGiB, firmware, source, checksum };
+  return { computeNode: spec.computeNode ?? '', startedAt, completedAt, sizeGiB, firmware, source, checksum };
 }
 
 /** Returns the status of the backup in its own claim, or else of the latest one of its name and VM, if there is one. */

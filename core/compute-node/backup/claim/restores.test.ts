@@ -11,11 +11,12 @@ import {
 import { computeNode } from '../../../../test/support/fixtures/compute-nodes.ts';
 import { clusterInventory, nodeInventory, placementInput } from '../../../../test/support/fixtures/placement.ts';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
+import type { Backup } from '../../../restic/backup.ts';
 import { toDefinition } from '../../definition.ts';
 import { place } from '../../placement/place.ts';
 import type { NodeInventory } from '../../placement/types.ts';
 import { planVm } from '../../plan.ts';
-import type { Backup, ObservedVm } from '../observation.ts';
+import type { ObservedVm } from '../observation.ts';
 import { planBackup } from '../plan.ts';
 import { findBackupProblem } from '../restored-vm.ts';
 

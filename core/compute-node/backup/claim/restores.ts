@@ -3,19 +3,14 @@
 import type { BackupStatus, FailedRestore } from '../../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../../cause.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
+import type { Backup, BackupPlanOptions } from '../../../restic/backup.ts';
 import { backoffMs } from '../../../util/backoff.ts';
 import { truncateText } from '../../../util/truncate.ts';
 import { DISK_MISSING } from '../../protocol.ts';
 import { DISK_DAMAGED } from '../../transfer.ts';
 import { findCopyObstacle } from '../active-copy.ts';
 import { newTransfer } from '../attempt.ts';
-import {
-  type Backup,
-  type BackupObjects,
-  type BackupPlanOptions,
-  findTransferVm,
-  type ObservedVm,
-} from '../observation.ts';
+import { type BackupObjects, findTransferVm, type ObservedVm } from '../observation.ts';
 import { reportOf } from '../reports.ts';
 import { backupToRestore, findBackupProblem, lacksDisk } from '../restored-vm.ts';
 import { advanceAttempt } from './attempt.ts';

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { backupWith, COMPLETED, MARKED_CLAIM } from '../../../../test/support/fixtures/backups.ts';
 import { scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
+import type { Backup } from '../../../restic/backup.ts';
 import { listBackupEvents } from '../events.ts';
-import type { Backup, BackupObservation } from '../observation.ts';
+import type { BackupObservation } from '../observation.ts';
 import { planBackup } from '../plan.ts';
 import { findVolumeNode, listBackupNodes } from './shared-node.ts';
 

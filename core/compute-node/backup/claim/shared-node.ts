@@ -2,9 +2,10 @@
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../../crds/compute/compute-node-backup.ts';
 import type { Condition, Node } from '../../../../crds/kubernetes.ts';
+import type { Backup } from '../../../restic/backup.ts';
 import { findCondition } from '../../../util/conditions.ts';
 import type { VolumeClaim } from '../../disks/disk.ts';
-import type { Backup, BackupObservation } from '../observation.ts';
+import type { BackupObservation } from '../observation.ts';
 
 export const SHARES_NODE = 'SharesNode';
 

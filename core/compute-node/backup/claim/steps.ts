@@ -1,14 +1,9 @@
 /** Chooses the next step of a backup in a claim. Without a current observation of its cluster there is none. */
 import { isTerminating } from '../../../pods/predicates.ts';
+import { type Backup, isComplete } from '../../../restic/backup.ts';
+import { BACKUP_FINALIZER } from '../../../restic/names.ts';
 import { ABANDON_ANNOTATION } from '../../names.ts';
-import { BACKUP_FINALIZER } from '../names.ts';
-import {
-  type Backup,
-  type BackupObjects,
-  type BackupObservation,
-  isComplete,
-  isPodOfTransfer,
-} from '../observation.ts';
+import { type BackupObjects, type BackupObservation, isPodOfTransfer } from '../observation.ts';
 import type { BackupStep } from '../steps.ts';
 import { requestPatch } from './pod.ts';
 import { listDependents } from './restores.ts';

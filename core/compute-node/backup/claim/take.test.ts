@@ -18,11 +18,12 @@ import {
   OUTDATED_VM_AGENT,
   scenario,
 } from '../../../../test/support/fixtures/vm-scenario.ts';
+import type { Backup } from '../../../restic/backup.ts';
 import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../../names.ts';
 import type { Vm } from '../../observation.ts';
 import { recordActiveCopy } from '../active-copy.ts';
 import { listBackupEvents } from '../events.ts';
-import type { Backup, BackupObservation, ObservedVm } from '../observation.ts';
+import type { BackupObservation, ObservedVm } from '../observation.ts';
 import { planBackup } from '../plan.ts';
 import { requestPatch } from './pod.ts';
 import { toRecord } from './record.ts';

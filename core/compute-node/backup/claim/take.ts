@@ -2,19 +2,14 @@
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../../cause.ts';
+import { explainDeadNode } from '../../../pods/container-problems.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
-import { explainDeadNode } from '../../pod-problems.ts';
+import type { Backup, BackupPlanOptions } from '../../../restic/backup.ts';
 import { READING_BACK } from '../active-copy.ts';
 import { newTransfer } from '../attempt.ts';
 import { listExcludedDisks } from '../disks.ts';
 import { newVolumeClaimName } from '../names.ts';
-import {
-  type Backup,
-  type BackupObservation,
-  type BackupPlanOptions,
-  findTransferVm,
-  type ObservedVm,
-} from '../observation.ts';
+import { type BackupObservation, findTransferVm, type ObservedVm } from '../observation.ts';
 import { findDeletionFailure, findDiskFailure, findVmObstacle, rootSizeOf } from '../obstacles.ts';
 import { reportOf } from '../reports.ts';
 import { awaitRestart, interrupt } from '../restart.ts';

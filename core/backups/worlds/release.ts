@@ -1,0 +1,70 @@
+/** Decides when a claim's lock is weakened or ends. Nothing else in Holdfast changes a lock. */
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { awaitsBackup, isActive, isTerminating } from '../../pods/predicates.ts';
+import { compareAge, isSettled } from '../../restic/backup.ts';
+import { isHalfRestored, type LockMode, lockOf, refuses } from '../../restic/claim-lock.ts';
+import { hasWritten } from '../../restic/on-stop.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
+import { listWriters, revisionNameOf } from './servers.ts';
+import { buildAtStop, findRetryWait, listAtStops, type StopObservation, type StopWrite } from './stops.ts';
+
+/** How long a stopped server waits for a backup that has not begun to copy. */
+export const MAX_WAIT_MS = 120_000;
+
+export function planLock(backup: ComputeNodeBackup, observation: StopObservation): StopWrite[] {
+  const mode = chooseMode(backup, observation);
+  return mode === lockOf(backup) ? planRetry(backup, observation) : [{ kind: 'lock', backup, mode }];
+}
+
+function chooseMode(backup: ComputeNodeBackup, observation: StopObservation): LockMode | undefined {
+  const { metadata, spec, status = {} } = backup;
+  const { claim = '', stop, atStop, restore } = spec;
+  const mode = lockOf(backup);
+  if (mode === 'all' && !isSettled(backup)) {
+    const isLate = observation.nowMs - parseTimestampMs(metadata.creationTimestamp) > MAX_WAIT_MS;
+    return atStop && isLate && status.phase !== 'Copying' ? 'only' : mode;
+  }
+  const hasSucceeded = restore ? status.restore?.phase === 'Completed' : status.snapshot !== undefined;
+  // `holdfast move` replaces the claim meanwhile.
+  if (stop?.hold && hasSucceeded) return mode;
+  const object = observation.findClaim(claim);
+  if (object === undefined || isTerminating(object) || isSuperseded(backup, observation)) return undefined;
+  if (isHalfRestored(backup)) return mode;
+  if (mode === 'all' && hasSucceeded) return stop?.revisions && 'except';
+  if (mode === 'all') return (atStop ?? stop?.revisions) && 'only';
+  // The workload of a failed rollback still asks for the older revision, whichever server runs now.
+  if (mode === 'only' && stop !== undefined) return mode;
+  // This server's own stop is backed up in turn.
+  const hasNextServer = listWriters(observation.pods, claim).some(
+    (pod) =>
+      isActive(pod) &&
+      awaitsBackup(pod) &&
+      hasWritten(pod) &&
+      (mode === 'only' || !refuses(backup, revisionNameOf(pod))),
+  );
+  return hasNextServer ? undefined : mode;
+}
+
+/** A restore replaces whatever was on the claim. A later backup of a stop has what a failed one lacks, or the same lock. */
+function isSuperseded(backup: ComputeNodeBackup, { listBackups }: StopObservation): boolean {
+  const { metadata, spec, status } = backup;
+  const sinceMs = parseTimestampMs(status?.restore?.startedAt ?? metadata.creationTimestamp);
+  return listBackups(spec.claim ?? '').some((other) => {
+    if (other.metadata.uid === metadata.uid) return false;
+    if (parseTimestampMs(other.status?.restore?.completedAt) > sinceMs) return true;
+    const isOfStop = other.status?.snapshot?.world?.isAfterStop || (other.spec.atStop && lockOf(other) === 'only');
+    return spec.atStop !== undefined && isOfStop && compareAge(other, backup) > 0;
+  });
+}
+
+/** While no server has started, the claim still has what the failed backup was to copy. */
+function planRetry(backup: ComputeNodeBackup, { pods, listBackups, nowMs }: StopObservation): StopWrite[] {
+  const { claim = '', repository, atStop } = backup.spec;
+  if (atStop === undefined || lockOf(backup) !== 'only' || !isSettled(backup)) return [];
+  const backups = listBackups(claim);
+  const history = listAtStops(backups);
+  const isBusy = listWriters(pods, claim).length > 0 || backups.some((each) => lockOf(each) === 'all');
+  if (isBusy || findRetryWait(history, nowMs) !== undefined) return [];
+  const place = { namespace: backup.metadata.namespace, claim, repository };
+  return [{ kind: 'create', backup: buildAtStop(place, atStop, history) }];
+}

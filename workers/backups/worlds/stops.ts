@@ -1,0 +1,95 @@
+/** The leader carries out core/backups/worlds/stops.ts and release.ts. It needs no Temporal, so no world stays locked without it. */
+import { listBackupsOfClaim, listLocks } from '../../../activities/backups/indexes.ts';
+import type { BackupPorts } from '../../../activities/backups/ports.ts';
+import { planLock } from '../../../core/backups/worlds/release.ts';
+import {
+  buildReleasePatch,
+  planStop,
+  type StopObservation,
+  type StopWrite,
+} from '../../../core/backups/worlds/stops.ts';
+import { isNodeReady, isTerminating } from '../../../core/pods/predicates.ts';
+import { lockOf } from '../../../core/restic/claim-lock.ts';
+import { EARLY_BACKUP_ANNOTATION } from '../../../core/restic/on-stop.ts';
+import { LOCK_LABEL } from '../../../crds/api.ts';
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { ensure, remove, whenCached } from '../../../kubernetes/idempotent-writes.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { computeNodeBackups, pods } from '../../../kubernetes/resource-types.ts';
+import type { StoreReader } from '../../../kubernetes/store-reader.ts';
+import { wakeRefused } from '../../guards/worlds.ts';
+import { type Key, startLoop } from '../../reconcile-loop.ts';
+import { settleEach } from '../../settle.ts';
+
+/** Finds the retries that are due, and the nodes that are lost. */
+const RESYNC_MS = 5_000;
+/** A plan reads all servers of a namespace, so a burst of events gets one. */
+const DELAY_MS = 50;
+
+/** `servers` has the pods with the label of `backupOnStop`. */
+export type StopPorts = BackupPorts & { servers: StoreReader<Pod>; isStandby(): boolean };
+
+const keyOf = (namespace: string | undefined): Key => ({ namespace, name: 'worlds' });
+
+/** Returns the function that ends the leader's term. */
+export function backUpAtStops(ports: StopPorts): () => void {
+  const { servers, backups } = ports;
+  const listAll = (): KubernetesObject[] => [...servers.list(), ...backups.list().filter(lockOf)];
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to back up a stopped server, or to unlock its claim; retrying',
+    isUrgent: true,
+    resyncMs: RESYNC_MS,
+    isEnabled: () => !ports.isStandby(),
+    list: () => [...new Set(listAll().map(({ metadata }) => metadata.namespace))].map(keyOf),
+    watch: (queue) => [
+      servers.onChange(({ object }) => queue.addAfter(keyOf(object.metadata.namespace), DELAY_MS)),
+      backups.onChange(({ object }) => queue.addAfter(keyOf(object.metadata.namespace), DELAY_MS)),
+    ],
+    async reconcile({ namespace }, signal) {
+      const observation = observeStops(ports, namespace);
+      if (observation === undefined) return;
+      const writes = [
+        ...observation.locks.flatMap((lock) => planLock(lock, observation)),
+        ...observation.pods.flatMap((pod) => planStop(pod, observation)),
+      ];
+      await settleEach(writes, (each) => write(ports, each, signal));
+      if (writes.some(({ kind }) => kind === 'lock')) await wakeRefused(ports, namespace, signal);
+    },
+  });
+}
+
+/** Undefined while a cache is not current, because a claim or a backup that it lacks would count as gone. */
+export function observeStops(ports: StopPorts, namespace: string | undefined): StopObservation | undefined {
+  const { servers, backups, stores } = ports;
+  if (![servers, backups, stores.persistentVolumeClaims].every((store) => store.in(namespace).isFresh()))
+    return undefined;
+  return {
+    pods: servers.in(namespace).list(),
+    locks: listLocks(backups, namespace),
+    listBackups: (name) => listBackupsOfClaim(ports, { namespace, name }),
+    findClaim: (name) => stores.persistentVolumeClaims.get({ namespace, name }),
+    isNodeReady: (name) => [stores.nodes.get({ name }) ?? []].flat().some(isNodeReady),
+    nowMs: ports.nowMs(),
+  };
+}
+
+async function write({ client, backups }: StopPorts, change: StopWrite, signal: AbortSignal): Promise<void> {
+  if ('pod' in change) {
+    const { pod } = change;
+    const body =
+      change.kind === 'release'
+        ? buildReleasePatch(pod)
+        : { metadata: { annotations: { [EARLY_BACKUP_ANNOTATION]: change.result } } };
+    return void (await client.patch(pods, pod.metadata, mergePatch(pod.metadata, body), { signal }));
+  }
+  const { backup } = change;
+  const { metadata } = backup;
+  if (change.kind === 'lock') {
+    const labels = { [LOCK_LABEL]: change.mode ?? null };
+    await client.patch(computeNodeBackups, metadata, mergePatch(metadata, { metadata: { labels } }), { signal });
+  } else if (change.kind === 'create') {
+    const created = await ensure(client, computeNodeBackups, backup, { signal });
+    if (created) await whenCached(backups, created);
+  } else if (!isTerminating(backup)) await remove(client, computeNodeBackups, metadata, { uid: metadata.uid, signal });
+}
