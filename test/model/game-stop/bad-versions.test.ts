@@ -211,7 +211,7 @@ describe('a bad version', () => {
     freeze(script, 'r5');
     const isSilent = () => script.pods.some((pod) => playerStateOf(pod) === 'silent');
     client.send = async (request, handle) => {
-      if (isWrite(request) && typeof holdfast.acting === 'object') throw LOST;
+      if (isWrite(request) && typeof holdfast.acts.acting === 'object') throw LOST;
       return send(request, handle);
     };
     await script.run(isSilent);

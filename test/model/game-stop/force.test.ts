@@ -24,7 +24,8 @@ async function drain({ world, holdfast, pod }: Script, seconds: number): Promise
 async function force(script: Script, seconds = 20): Promise<string | undefined> {
   const { world, holdfast, pod } = script;
   world.annotate(pod, 'force');
-  holdfast.onAdmitted = () => expect(findBrokenPromises(world, { pod: script.pod, cause: 'eviction' })).toEqual([]);
+  holdfast.removals.onAdmitted = () =>
+    expect(findBrokenPromises(world, { pod: script.pod, cause: 'eviction' })).toEqual([]);
   const response = await drain(script, seconds);
   expect(response).toMatchObject({ allowed: true });
   return response.allowed ? response.warning : undefined;

@@ -1,8 +1,7 @@
-/** The product's planner, writes, poller, offers and admission plugin, wired to the world. */
+/** The product's planner and writes, wired to the world. Each step also runs its leader, hooks and removals. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { trackSyncTimes } from '../../../activities/config-maps/sync-times.ts';
-import type { QueryPlayers } from '../../../activities/players/types.ts';
 import { type EndedPods, rememberEndedPods } from '../../../activities/pods/ended-pods.ts';
 import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
 import type { MoveRequest } from '../../../activities/pods/types.ts';
@@ -10,14 +9,10 @@ import { recordWorlds } from '../../../activities/pods/world-record.ts';
 import { listControlled } from '../../../activities/ports.ts';
 import { planByKind } from '../../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../../core/admission/removal-run.ts';
-import { planOffer } from '../../../core/claims/offer.ts';
 import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { listReadyReaders, type ReadyReader } from '../../../core/pods/in-place/gate-need.ts';
-import { preconditions } from '../../../core/pods/in-place/patches.ts';
-import { playerStateOf } from '../../../core/pods/player-state.ts';
-import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
-import { hasEvictionsReviewed } from '../../../core/pods/protected.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import { toNewerWorlds } from '../../../core/pods/world-record.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
@@ -25,44 +20,29 @@ import { controllerReferenceTo, isControlledBy } from '../../../core/util/owners
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
 import type { Saves } from '../../../core/workload/plan/failed-starts/types.ts';
-import type { HookCommandState, Move, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
-import { planGameLock } from '../../../core/workload/plan/volume-wait.ts';
+import type { HookCommandState, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { ControllerRevision, Node, Pod } from '../../../crds/kubernetes.ts';
-import { createClocks } from '../../../kubernetes/clocks.ts';
 import { measureContent } from '../../../kubernetes/config-maps.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
-import type { EventNote } from '../../../kubernetes/event-format.ts';
-import { mergePatch, type PatchBody } from '../../../kubernetes/patches.ts';
-import { pods as podType } from '../../../kubernetes/resource-types.ts';
-import type { PodRemovalPorts } from '../../../workers/admission/judge-stop.ts';
-import { type AdmissionResponse, ALLOWED } from '../../../workers/admission/plugin.ts';
-import { createPodRemovalPlugin } from '../../../workers/admission/pod-removal.ts';
-import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
-import { performDuty } from '../../../workers/servers/loop.ts';
-import { finishRemovals, type RemovalPorts } from '../../../workers/servers/removal.ts';
+import type { AdmissionResponse } from '../../../workers/admission/plugin.ts';
 import { iso, planInput } from '../../support/fixtures/pods.ts';
-import { aStoreStub } from '../../support/fixtures/store-stub.ts';
+import { Acts } from './acts.ts';
 import { AutomaticAbort } from './automatic-abort.ts';
-import { Connection, LOST, WORKLOAD_PODS } from './connection.ts';
+import { Connection, WORKLOAD_PODS } from './connection.ts';
 import { advanceRun } from './hooks.ts';
+import { Leader } from './leader.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
+import { createPorts, type ModelPorts } from './ports.ts';
+import { Removals } from './removals.ts';
 import { Surroundings } from './surroundings.ts';
 import { LOST_NODE } from './volumes.ts';
-import { callWebhook, isDeletionReviewed, UNANSWERED } from './webhooks.ts';
 import type { World } from './world.ts';
 import { WriteProtocol } from './write-protocol.ts';
 
-const { signal } = new AbortController();
 const DEFERRED = { result: 'moved' } as const;
-
-/** The leader's loops try again. A patch for the UID of a replaced pod is invalid. */
-function retryLater(error: unknown): void {
-  if (!isApiError(error, 'timeout', 'conflict', 'notFound', 'invalid')) throw error;
-}
 
 export class Holdfast {
   revisions;
@@ -72,25 +52,14 @@ export class Holdfast {
   partition = 0;
   isPaused = false;
   plan?: Plan;
-  /** What is being carried out. */
-  acting?: Move | 'eviction';
-  /** No webhook is called for the current eviction or deletion. */
-  isUnreviewed = false;
   onWave = (_input: PlanInput, _plan: Plan): void => {};
-  onOffer = (_before: Pod, _after: Pod): void => {};
-  /** Runs between the admission of an eviction and the deletion. */
-  onAdmitted = (_name: string): void => {};
-  onUnwarned = (_pod: Pod): void => {};
-  /** The Warnings about stops, and those that an eviction returns. */
-  readonly warnings: string[] = [];
-  /** The pod that the current move or eviction has stopped without a count. */
-  #uncounted?: Pod;
-  #warningsBefore = 0;
   /** The resourceVersion of the last write of a move to a pod. */
   #lastWrite = 0;
-  #poller?: PlayerPoller;
   readonly #world: World;
-  readonly #ports;
+  readonly #ports: ModelPorts;
+  readonly acts: Acts;
+  readonly leader: Leader;
+  readonly removals: Removals;
   readonly connection: Connection;
   readonly surroundings: Surroundings;
   #protocol: WriteProtocol;
@@ -105,7 +74,7 @@ export class Holdfast {
   readonly #findUnreadySinceMs: (pod: Pod) => number;
 
   constructor(world: World) {
-    const { api, draw, random } = world;
+    const { api, draw } = world;
     this.#world = world;
     this.connection = new Connection(world, draw.volume && WORKLOAD_PODS);
     this.surroundings = new Surroundings(api, this.connection);
@@ -115,36 +84,10 @@ export class Holdfast {
     this.#create(buildWorkload(draw));
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
     for (const each of Object.values(HOOK_TEMPLATES)) api.update(each, { metadata: { namespace: 'default' } });
-
-    const workloads = aStoreStub({ get: () => this.workload, getByUid: () => this.workload });
-    const byName = { get: ({ name }: { name: string }) => api.objects.get(name) };
-    // A cache may still have a pod that is gone.
-    const queryPlayers: QueryPlayers = async (query, ...rest) =>
-      api.objects.has(query.host) ? world.queryPlayers(query, ...rest) : { problem: 'no reply', isTimeout: true };
-    const warn = (fields: { err?: Error; problem?: string }, message: string) => {
-      if (fields.err === LOST || (fields.problem && world.faults.has('lostWrites'))) return;
-      throw fields.err ?? new Error(`${message}: ${JSON.stringify(fields)}`);
-    };
-    this.#ports = {
-      client: this.connection.client,
-      stores: {
-        ...this.surroundings.stores,
-        hookRuns: { ...byName, in: (namespace: string) => this.connection.hookRuns.store.in(namespace) },
-        nodes: byName,
-        gameDeployments: workloads,
-        gameStatefulSets: workloads,
-      },
-      log: { warn },
-      recorder: {
-        record: ({ action, type, reason, note }: EventNote) =>
-          action === 'Stop' && type === 'Warning' && this.warnings.push(`${reason}: ${note}`),
-      },
-      nowMs: () => api.nowMs,
-      monotonicMs: () => 0,
-      newSeed: () => String(random.next()),
-      queryPlayers,
-      players: { query: queryPlayers },
-    };
+    this.acts = new Acts(world);
+    this.#ports = createPorts(world, this);
+    this.leader = new Leader(world, this, this.#ports);
+    this.removals = new Removals(world, this, this.#ports);
   }
 
   /** The revision that pods are updated to. */
@@ -208,16 +151,9 @@ export class Holdfast {
       api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
   }
 
-  /** The pods that the leader's loops would find this workload for. */
-  #listCachedPods(): Pod[] {
-    const { strangers } = this.#world.api;
-    const isOwn = (pod: Pod) => !strangers.has(pod.metadata.uid) || isControlledBy(pod, this.workload.metadata);
-    return this.connection.pods.store.list().filter((pod) => pod.metadata.namespace === 'default' && isOwn(pod));
-  }
-
   async step(): Promise<void> {
     const world = this.#world;
-    this.acting = undefined;
+    this.acts.acting = undefined;
     this.connection.advance();
     const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
     const node = { kind: 'Node', metadata: { name: 'node-1', uid: 'node-1' }, status: { conditions } } as Node;
@@ -235,7 +171,8 @@ export class Holdfast {
     });
     if (isDown) {
       this.#endedPods?.stop();
-      [this.#poller, this.#endedPods] = [undefined, undefined];
+      this.#endedPods = undefined;
+      this.leader.stop();
       return;
     }
     if (world.draw.volume)
@@ -244,106 +181,19 @@ export class Holdfast {
         this.#world.api.nowMs,
         () => this.workload.status?.updateRevision,
       );
-    await this.#lead(node);
+    await this.leader.step(node);
     for (const run of world.api.list<HookRun>('HookRun')) {
       const pod = world.api.pods.find(({ metadata }) => metadata.uid === run.metadata.labels?.[POD_UID_LABEL]);
       if (pod === undefined) world.api.objects.delete(run.metadata.name);
       else if (!isTerminal(run.status?.phase) && (!isOutage || isRemovalRun(run)))
         await advanceRun(world, run, pod, this.workload, this.#ports);
     }
-    await this.#finishRemovals();
+    await this.removals.finish();
     if (!isTerminating(this.workload)) await this.#applyWave(isOutage);
   }
 
-  /** With a user, it is a deletion. Each request gets a new admission server. */
-  async evict(pod: Pod, user?: string): Promise<AdmissionResponse> {
-    const { draw, api, isAdmissionDown } = this.#world;
-    const { name } = pod.metadata;
-    const read = () => api.objects.get(name) as Pod;
-    // A pod without a node is no part of the drain.
-    const drain = pod.spec.nodeName && draw.removal === 'drain' ? this.#world.drain : {};
-    drain.askedAtMs ??= api.nowMs;
-    const isReviewed = user ? isDeletionReviewed(read()) : hasEvictionsReviewed(this.workload);
-    const judged = read();
-    this.#begin('eviction');
-    this.isUnreviewed = !isReviewed;
-    const review = createPodRemovalPlugin(this.#reviewPorts as PodRemovalPorts);
-    const response = !isReviewed ? ALLOWED : isAdmissionDown ? UNANSWERED : await callWebhook(review, pod, user);
-    this.#world.log(`${user ? 'delete' : 'evict'} ${name}: ${JSON.stringify(response)}`);
-    if (response.allowed || (!response.isError && !isAdmissionDown)) drain.checkedAtMs ??= api.nowMs;
-    if (!response.allowed) return response;
-    this.onAdmitted(name);
-    // The API server admits a deletion again if the pod has changed meanwhile.
-    if (user && read().metadata.resourceVersion !== judged.metadata.resourceVersion)
-      return await this.evict(read(), user);
-    if (response.warning) this.warnings.push(response.warning);
-    // No webhook sees the deletion of an annotated pod. The leader warns about it afterwards.
-    if (!isReviewed) this.warnings.push('PlayersCutOff');
-    api.server.delete(podType, pod.metadata);
-    this.#begin(undefined);
-    return response;
-  }
-
-  get #reviewPorts(): object {
-    const { maxDrainSeconds } = this.#world.draw;
-    const settings = { resultValidMs: 60_000, maxDrainMs: maxDrainSeconds && maxDrainSeconds * 1000 };
-    return { ...this.#ports, ...settings, clocks: createClocks(this.#ports.nowMs) };
-  }
-
-  /** Somebody may claim the pod between the leader's review and its deletion. */
-  async #finishRemovals(): Promise<void> {
-    const { client } = this.connection;
-    const remove: typeof client.delete = (type, ref, options) => {
-      if (type.kind === 'Pod') this.onAdmitted(ref.name);
-      return client.delete(type, ref, options);
-    };
-    const others = (['get', 'list', 'create', 'patch'] as const).map((verb) => [verb, client[verb].bind(client)]);
-    const ports = { ...this.#reviewPorts, client: { ...Object.fromEntries(others), delete: remove } };
-    const duty = finishRemovals(ports as RemovalPorts);
-    for (const { metadata } of this.#listCachedPods()) {
-      if (this.#world.draw.removal === 'drain' || this.#world.sdkRandom.chance(0.5)) continue;
-      this.#begin('eviction');
-      await performDuty({ ...ports, isStandby: () => false } as never, duty, metadata, signal).catch(retryLater);
-    }
-    this.#begin(undefined);
-  }
-
-  expectWarning(pod: Pod): void {
-    this.#uncounted = pod;
-  }
-
-  /** Labels and offers lag. */
-  async #lead(node: Node): Promise<void> {
-    const { api, random } = this.#world;
-    const { client } = this.#ports;
-    this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
-    for (const pod of this.#listCachedPods())
-      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
-        await this.#poller.reconcile(pod.metadata, signal).catch(retryLater);
-    if (this.#world.draw.volume) await this.#lockWorlds(node);
-    for (const pod of this.#listCachedPods().filter(() => random.chance(0.7))) {
-      const body = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs }) as PatchBody | undefined;
-      const before = api.objects.get(pod.metadata.name);
-      if (body !== undefined) await client.patch(podType, pod.metadata, { kind: 'merge', body }).catch(retryLater);
-      const after = api.objects.get(pod.metadata.name);
-      if (after !== before) this.onOffer(before as Pod, after as Pod);
-    }
-  }
-
-  /** The part of workers/servers/labels.ts that a renamed workload depends on. */
-  async #lockWorlds(node: Node): Promise<void> {
-    for (const pod of this.#listCachedPods().filter(
-      (each) => isActive(each) && this.#world.volumes.random.chance(0.7),
-    )) {
-      const metadata = planGameLock(pod, this.workload, pod.spec.nodeName ? node : undefined);
-      const isLocked = (['labels', 'annotations'] as const).every((part) =>
-        Object.entries(metadata[part]).every(([key, value]) => (pod.metadata[part]?.[key] ?? null) === value),
-      );
-      if (isLocked || !isControlledBy(pod, this.workload.metadata)) continue;
-      await this.#ports.client
-        .patch(podType, pod.metadata, mergePatch(preconditions(pod), { metadata }))
-        .catch(retryLater);
-    }
+  evict(pod: Pod, user?: string): Promise<AdmissionResponse> {
+    return this.removals.evict(pod, user);
   }
 
   /** With worlds, the template is the target's, and its revision is the newest. */
@@ -465,7 +315,7 @@ export class Holdfast {
       this.workload = this.#world.api.objects.get(metadata.name) as GameWorkload;
     for (const move of unrecorded) results.add(move, { result: 'moved', isUnsent: true });
     for (const move of plan.moves.filter((each) => !unrecorded.includes(each))) {
-      this.#begin(move);
+      this.acts.begin(move);
       const before = this.connection.pods.latestVersion;
       const isDeferred = isUnsafeWhenStale(move) && fence.isPlanStale();
       const { item, outcome } = isDeferred ? { item: move, outcome: DEFERRED } : await tryPerform(move, context);
@@ -474,7 +324,7 @@ export class Holdfast {
       if (outcome.result !== 'moved' && latestVersion !== before) this.#lastWrite = latestVersion;
       this.#world.log(`${move.act} ${move.pod}, because ${move.reason}: ${outcome.result}`);
     }
-    this.#begin(undefined);
+    this.acts.begin(undefined);
     end();
   }
 
@@ -498,13 +348,5 @@ export class Holdfast {
     return draw.readers === 'budget'
       ? listReadyReaders([], [{ kind: 'PodDisruptionBudget', metadata, spec: { selector: { matchLabels } } }])
       : listReadyReaders([{ metadata, spec: { selector: matchLabels } }], []);
-  }
-
-  #begin(acting: Move | 'eviction' | undefined): void {
-    if (this.#uncounted && this.warnings.length === this.#warningsBefore) this.onUnwarned(this.#uncounted);
-    [this.#uncounted, this.#warningsBefore] = [undefined, this.warnings.length];
-    this.acting = acting;
-    this.isUnreviewed = false;
-    for (const pod of this.#world.api.pods) this.#world.serverOf(pod).lastCheck = undefined;
   }
 }

@@ -49,9 +49,9 @@ export class Judge {
     this.#freePods = new FreePodBudget(world.api);
     if (world.draw.volume) this.#volumes = new VolumeJudge(world, holdfast, (violation) => this.report(violation));
     world.api.onPodWrite = (before, after) => this.#judgeWrite(before, after);
-    holdfast.onOffer = (before, after) => this.#judgeOffer(before, after);
+    holdfast.leader.onOffer = (before, after) => this.#judgeOffer(before, after);
     world.onSecondHook = (pod) => this.report('two hooks ran at once', pod);
-    holdfast.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
+    holdfast.acts.onUnwarned = (pod) => this.report('a stop without a count got no Warning', pod);
     holdfast.onWave = (input, plan) => {
       this.#volumes?.checkWave(plan);
       if (input.workload.spec.fleet) this.#freePods.recordPlan(input, plan.moves);
@@ -84,7 +84,8 @@ export class Judge {
   }
 
   #judgeProgress(pod: Pod, after?: Pod): void {
-    const { acting, workload } = this.#holdfast;
+    const { workload } = this.#holdfast;
+    const { acting } = this.#holdfast.acts;
     if (acting === undefined || acting === 'eviction' || acting.pod !== pod.metadata.name) return;
     const isLabelOnly =
       after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
@@ -107,7 +108,7 @@ export class Judge {
   #judgeStop(pod: Pod, after?: Pod): void {
     const needed = this.#world.draw.players === 'named' ? ['game'] : ['game', 'side'];
     const isStop = isUp(pod, 'game') && needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)));
-    const { acting } = this.#holdfast;
+    const { acting } = this.#holdfast.acts;
     // An update with new files begins with their record.
     const isRecord = after && recordOf(after) !== recordOf(pod);
     const beginsWithRecord =
@@ -141,14 +142,14 @@ export class Judge {
     const { pod } = stop;
     this.stops += 1;
     if (this.#world.draw.players !== 'none' && typeof this.#world.serverOf(pod).lastCheck !== 'number')
-      this.#holdfast.expectWarning(pod);
+      this.#holdfast.acts.expectWarning(pod);
     for (const broken of findBrokenPromises(this.#world, stop)) this.report(`${stop.cause}: ${broken}`, pod);
     this.#world.serverOf(pod).players = [];
   }
 
   #describe(pod: Pod): Stop {
-    const acting = this.#holdfast.acting!;
-    if (acting === 'eviction') return { pod, cause: acting, isUnreviewed: this.#holdfast.isUnreviewed };
+    const acting = this.#holdfast.acts.acting!;
+    if (acting === 'eviction') return { pod, cause: acting, isUnreviewed: this.#holdfast.acts.isUnreviewed };
     if (acting.act !== 'delete') return { pod, cause: 'restart' };
     return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn' };
   }

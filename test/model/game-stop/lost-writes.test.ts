@@ -30,7 +30,7 @@ it.each([
   };
   holdfast.target = 'r2';
   await script.run();
-  expect([script.revisions, holdfast.warnings]).toEqual([['r2'], [expect.stringMatching(/^PlayersCutOff/)]]);
+  expect([script.revisions, holdfast.acts.warnings]).toEqual([['r2'], [expect.stringMatching(/^PlayersCutOff/)]]);
 });
 
 it.each([

@@ -135,7 +135,7 @@ describe('maxWaitSeconds', () => {
       await script.run();
       expect(script.revisions).toEqual(['r2']);
       expect(world.trace.filter((line) => line.endsWith('save is Failed'))).toHaveLength(attempts);
-      expect(script.holdfast.warnings.join()).toContain('StoppedWithoutHook');
+      expect(script.holdfast.acts.warnings.join()).toContain('StoppedWithoutHook');
     });
   });
 

@@ -69,7 +69,7 @@ it('an update ends the polling hook of a drain that was given up', async () => {
 it('a save that blocks the probe and the query does not make the game count as hung', async () => {
   const script = await beginUpdate({ preDelete: 'timed', probe: 'deep', preUpdate: 'kick' });
   await script.run(() => script.revisions.includes('r2'));
-  expect([listSteps(script), script.holdfast.warnings]).toEqual([
+  expect([listSteps(script), script.holdfast.acts.warnings]).toEqual([
     ['preinplace begins', 'preinplace is Successful'],
     [],
   ]);

@@ -57,7 +57,7 @@ export class Run {
     this.#judge = new Judge(this.world, this.#holdfast);
     if (hasOtherTeam) this.#holdfast.surroundings.addOtherTeam();
     if (this.world.draw.volume) this.#events = new VolumeEvents(this.world, this.#holdfast);
-    this.#holdfast.onAdmitted = (name) => {
+    this.#holdfast.removals.onAdmitted = (name) => {
       const pod = this.world.api.objects.get(name) as Pod;
       // With less than certainty, or no deletion that is admitted again would ever pass.
       if (pod === undefined || (this.world.draw.removal !== 'drain' && !this.world.sdkRandom.chance(0.3))) return;

@@ -54,7 +54,10 @@ describe('an abort of a version that refuses the query', () => {
   it('lets it go at maxWaitSeconds', async () => {
     const script = await reachRefusal({ maxWait: true });
     await abort(script);
-    expect([script.revisions, script.holdfast.warnings]).toEqual([['r1'], [expect.stringMatching(/^PlayersCutOff/)]]);
+    expect([script.revisions, script.holdfast.acts.warnings]).toEqual([
+      ['r1'],
+      [expect.stringMatching(/^PlayersCutOff/)],
+    ]);
   });
 
   it('lets the only server of a GameStatefulSet go at maxWaitSeconds, although the others wait for it', async () => {
@@ -109,7 +112,7 @@ it.each([
   script.holdfast.target = 'r2';
   await script.run();
   await abort(script);
-  expect([script.revisions, script.holdfast.warnings]).toEqual([[revision], warnings]);
+  expect([script.revisions, script.holdfast.acts.warnings]).toEqual([[revision], warnings]);
 });
 
 it.each<Partial<Draw>>([{}, { kind: 'fleet' }])(
@@ -156,7 +159,7 @@ it('a game that first answers its last check gets its hook after all', async () 
     if (holdfast.plan?.moves.some((move) => 'permit' in move)) world.serverOf(script.pod).isFrozen = false;
   };
   await abort(script);
-  expect([script.revisions, script.saves - savesBefore, holdfast.warnings]).toEqual([['r1'], 1, []]);
+  expect([script.revisions, script.saves - savesBefore, holdfast.acts.warnings]).toEqual([['r1'], 1, []]);
 });
 
 describe("a fleet's idle pod whose sidecar fails", () => {

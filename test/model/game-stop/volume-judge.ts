@@ -77,7 +77,8 @@ export class VolumeJudge {
   }
 
   checkWrite(pod: Pod, after?: Pod): void {
-    const { acting, wanted, target, isAbortAutomatic } = this.#holdfast;
+    const { wanted, target, isAbortAutomatic } = this.#holdfast;
+    const { acting } = this.#holdfast.acts;
     const isStop = isUp(pod, 'game') && !(after && isUp(after, 'game'));
     if (!isStop || typeof acting !== 'object' || (acting.act === 'delete' && acting.cause !== 'update')) return;
     if (after === undefined) this.#deleted.add(pod.metadata.uid);
