@@ -241,3 +241,5 @@ export const MAX_PREVIOUS_REVISIONS = 100;
 export const LOCK_LABEL = `${COMPUTE_GROUP}/lock`;
 /** The repository of `backupOnStop`, on a server's pod. The pod has a finalizer of the same name. */
 export const BACKUP_ON_STOP = 'holdfast.dev/backup-on-stop';
+/** A backup records no more of its claim's labels. */
+export const MAX_CLAIM_LABELS = 64;

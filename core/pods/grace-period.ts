@@ -23,8 +23,9 @@ export function withSaveGrace({ spec: { template } }: GameWorkload, spec: PodSpe
 
 /** A pod's own period cannot be raised, but a deletion can ask for the longer one of today's template. */
 export function findLongerGrace({ spec: { template } }: GameWorkload, pod: Pod): number | undefined {
+  if (!hasWorld(pod)) return undefined;
   const seconds = Number(template.spec.terminationGracePeriodSeconds ?? SAVE_GRACE_SECONDS);
-  return hasWorld(pod) && seconds > terminationGraceSecondsOf(pod.spec) ? seconds : undefined;
+  return seconds > terminationGraceSecondsOf(pod.spec) ? seconds : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** The parts of a ComputeNodeBackup that concern a game's claim. See docs/guides/world-backups.md. */
 import { z } from 'zod';
+import { MAX_CLAIM_LABELS } from '../api.ts';
 import { hookStepSchema } from '../hook-step.ts';
 import { count, timestamp } from '../primitives.ts';
 import { dnsName } from './rules.ts';
@@ -28,7 +29,11 @@ export const worldSchema = z.object({
   size: z.string().max(64).describe('Size of the claim, as a quantity.'),
   storageClassName: name.optional().describe('Its StorageClass.'),
   accessModes: z.array(name).max(4).describe('Its access modes.'),
-  labels: z.record(z.string().max(317), name).optional().describe('Its labels.'),
+  labels: z
+    .record(z.string().max(317), name)
+    .meta({ maxProperties: MAX_CLAIM_LABELS })
+    .optional()
+    .describe('Its labels.'),
   server: serverSchema.optional().describe('The server that ran on it, or last did.'),
   consistency: z.enum(['Stopped', 'Held', 'Running']).describe('As `status.consistency`, when the copy began.'),
   isAfterStop: z.boolean().optional().describe('True if it has all that this server has saved.'),

@@ -715,6 +715,7 @@ spec:
                         labels:
                           description: Its labels.
                           type: object
+                          maxProperties: 64
                           additionalProperties:
                             type: string
                             maxLength: 253

@@ -248,7 +248,8 @@ export const FINALIZER_RULES: PolicyRule[] = [...onFinalizedKinds(['patch']), ru
 /** For the chart's Job that runs `holdfast remove-finalizers`. */
 export const UNINSTALL_RULES: PolicyRule[] = [
   ...onFinalizedKinds(['get', 'list', 'patch']),
-  rule(computeDisks.group, [computeDisks.plural], ['get', 'list', 'patch']),
+  rule(COMPUTE_GROUP, [computeDisks.plural, COMPUTE_NODE_BACKUP.plural], ['get', 'list', 'patch']),
+  rule('', ['pods'], ['get', 'list', 'patch']),
   { ...rule('coordination.k8s.io', ['leases'], ['list', 'delete']), resourceNames: [PLAYERS_LEASE] },
   { ...rule('admissionregistration.k8s.io', ['validatingwebhookconfigurations'], ['get']), resourceNames: [NAME] },
 ];

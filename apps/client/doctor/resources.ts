@@ -29,9 +29,10 @@ export async function listAll<T extends KubernetesObject>(
   client: KubernetesClient,
   type: ResourceType<T>,
   namespace?: string,
+  labelSelector?: string,
 ): Promise<T[]> {
   try {
-    return (await client.list(type, { namespace })).items;
+    return (await client.list(type, { namespace, labelSelector })).items;
   } catch (error) {
     if (isApiError(error, 'notFound')) return [];
     throw error;

@@ -20,6 +20,7 @@ import {
 } from '../../../core/installation/allocator.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { isAborted } from '../../../core/reasons.ts';
+import { describeLock, lockOf } from '../../../core/restic/claim-lock.ts';
 import { boundCommand } from '../../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../../core/util/managed-fields.ts';
@@ -82,6 +83,7 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
     services: () => findManagedServices(context),
     budgets: () => findNarrowedBudgets(context),
     vms: () => findVms(context),
+    backups: () => findOpenBackups(context),
     disks: () => findLeftoverDisks(context),
     drains: () => findWaitingDrains(context),
     deletions: () => findWaitingDeletions(context),
@@ -192,19 +194,31 @@ async function findVms({ client }: DoctorContext): Promise<Finding[]> {
         `Run \`kubectl delete ${target}\` before you delete those. The data stays in the bucket.`,
       ),
     );
-  const findings = [...(await listAll(client, computeNodes)), ...(await listAll(client, computeNodeBackups))].map(
-    (object) => {
-      const target = argsOf(object);
-      const isProtected =
-        object.kind === computeNodes.kind && (object.metadata.labels?.[DELETE_PROTECTION_LABEL] ?? 'false') !== 'false';
-      const unprotect = isProtected ? `\`kubectl label ${target} ${DELETE_PROTECTION_LABEL}-\` and ` : '';
-      return problem(
-        `${target} exists, and only the controller can complete its deletion`,
-        `Save its data, then run ${unprotect}\`kubectl delete ${target}\`.`,
-      );
-    },
-  );
-  return orOk([...sources, ...findings], 'There is no VM');
+  const backups = (await listAll(client, computeNodeBackups)).filter(({ spec }) => spec.claim === undefined);
+  const findings = [...(await listAll(client, computeNodes)), ...backups].map((object) => {
+    const target = argsOf(object);
+    const isProtected =
+      object.kind === computeNodes.kind && (object.metadata.labels?.[DELETE_PROTECTION_LABEL] ?? 'false') !== 'false';
+    const unprotect = isProtected ? `\`kubectl label ${target} ${DELETE_PROTECTION_LABEL}-\` and ` : '';
+    return problem(
+      `${target} exists, and only the controller can complete its deletion`,
+      `Save its data, then run ${unprotect}\`kubectl delete ${target}\`.`,
+    );
+  });
+  return orOk(findings.length === 0 ? [] : [...sources, ...findings], 'There is no VM');
+}
+
+async function findOpenBackups({ client }: DoctorContext): Promise<Finding[]> {
+  const findings = (await listAll(client, computeNodeBackups)).flatMap((backup) => {
+    if (lockOf(backup))
+      return problem(`Without Holdfast, ${argsOf(backup)} would lock nothing`, describeLock(backup).message);
+    const isUnderWay =
+      backup.spec.claim !== undefined && (backup.status?.transfer ?? backup.status?.hold) !== undefined;
+    return isUnderWay
+      ? problem(`${argsOf(backup)} is under way, and may have turned its game's saving off`, 'Wait until it has ended.')
+      : [];
+  });
+  return orOk(findings, 'No claim is locked or being copied');
 }
 
 async function findWaitingDrains(context: DoctorContext): Promise<Finding[]> {

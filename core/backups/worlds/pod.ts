@@ -1,5 +1,5 @@
 /** The restic pod that backs up or restores a claim. */
-import { COMPUTE_API_VERSION, COMPUTE_NODE_BACKUP } from '../../../crds/api.ts';
+import { COMPUTE_API_VERSION, COMPUTE_NODE_BACKUP, MAX_CLAIM_LABELS } from '../../../crds/api.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
@@ -80,7 +80,7 @@ function describeTask({ backup, repository, claim, siblings, server, clusterUid 
         size: String(claim.status?.capacity?.storage ?? resources?.requests?.storage ?? ''),
         storageClassName,
         accessModes,
-        labels: claim.metadata.labels,
+        labels: Object.fromEntries(Object.entries(claim.metadata.labels ?? {}).slice(0, MAX_CLAIM_LABELS)),
         server,
         consistency: status.consistency === 'Stopped' || status.consistency === 'Held' ? status.consistency : 'Running',
         isAfterStop: isAfterStop || undefined,

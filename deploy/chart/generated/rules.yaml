@@ -599,6 +599,15 @@ uninstall:
       - compute.holdfast.dev
     resources:
       - computedisks
+      - computenodebackups
+    verbs:
+      - get
+      - list
+      - patch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
     verbs:
       - get
       - list

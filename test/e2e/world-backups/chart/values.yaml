@@ -1,0 +1,2 @@
+# The test passes the pod's spec.
+pod: {}
