@@ -11,7 +11,7 @@ import { writeOrVerify } from './generated-files.ts';
 import { GRAFANA_DASHBOARD } from './grafana/dashboard.ts';
 import { agentAccessObjects } from './manifests/agents.ts';
 import { agonesSdkObjects } from './manifests/agones-sdk.ts';
-import { backupPolicyObjects } from './manifests/backups.ts';
+import { backupAuthorPolicyObjects, lockPolicyObjects } from './manifests/backups.ts';
 import { baselinePolicyObjects, vmBaselinePolicyObjects } from './manifests/baseline-policy.ts';
 import { annotationPolicyObjects, canaryPolicyObjects } from './manifests/canary-policy.ts';
 import { claimObjects } from './manifests/claim-policy.ts';
@@ -160,7 +160,9 @@ const FILES: Record<string, string> = {
     'deploy/manifests/template-fields-policy.ts',
     templateFieldsPolicyObjects(),
   ),
-  'chart/generated/backup-policies.yaml': yamlFile('deploy/manifests/backups.ts', [{ objects: backupPolicyObjects() }]),
+  'chart/generated/backup-policies.yaml': yamlFile('deploy/manifests/backups.ts', [
+    { lock: lockPolicyObjects(), authors: backupAuthorPolicyObjects() },
+  ]),
   'chart/generated/agents.yaml': yamlFile('deploy/manifests/agents.ts', agentAccessObjects()),
   'chart/generated/claim-policy.yaml': yamlFile('deploy/manifests/claim-policy.ts', claimObjects()),
   'chart/generated/agones-sdk.yaml': yamlFile('deploy/manifests/agones-sdk.ts', agonesSdkObjects()),

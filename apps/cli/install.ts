@@ -9,7 +9,7 @@ import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { agentAccessObjects } from '../../deploy/manifests/agents.ts';
 import { agonesSdkObjects } from '../../deploy/manifests/agones-sdk.ts';
-import { backupPolicyObjects } from '../../deploy/manifests/backups.ts';
+import { backupAuthorPolicyObjects, lockPolicyObjects } from '../../deploy/manifests/backups.ts';
 import { baselinePolicyObjects } from '../../deploy/manifests/baseline-policy.ts';
 import { annotationPolicyObjects, canaryPolicyObjects } from '../../deploy/manifests/canary-policy.ts';
 import { claimObjects } from '../../deploy/manifests/claim-policy.ts';
@@ -171,7 +171,8 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...templateFieldsPolicyObjects(),
     ...claimObjects(),
     ...agonesSdkObjects(),
-    ...backupPolicyObjects(),
+    ...lockPolicyObjects(),
+    ...backupAuthorPolicyObjects(),
     ...(flags.vms ? [] : agentAccessObjects()),
     ...rbacObjects(flags),
     ...userRoleObjects(),

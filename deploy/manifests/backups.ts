@@ -1,4 +1,4 @@
-/** The permissions and admission policies for the backups of claims. Repositories and schedules need no more. */
+/** The admission policies for the backups of claims: their locks, and who may ask for one. */
 import { BACKUP_LABEL } from '../../core/restic/names.ts';
 import { REPOSITORY_LABEL } from '../../core/restic/protocol.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
@@ -11,7 +11,7 @@ import { OUTSIDE_SYSTEM, policyObjects } from './objects.ts';
 const WRITES_TO_CLAIM = `object.spec.?volumes.orValue([]).exists(v, has(v.persistentVolumeClaim) && v.persistentVolumeClaim.claimName == params.spec.?claim.orValue("") && !v.persistentVolumeClaim.?readOnly.orValue(false) && (dyn(object.spec.containers) + dyn(object.spec.?initContainers.orValue([]))).exists(c, c.?volumeMounts.orValue([]).exists(m, m.name == v.name && !m.?readOnly.orValue(false))))`;
 
 /** The rule of core/restic/claim-lock.ts. */
-const lockPolicyObjects = (): KubernetesObject[] =>
+export const lockPolicyObjects = (): KubernetesObject[] =>
   policyObjects(
     'holdfast-locked-claims',
     {
@@ -62,8 +62,7 @@ const needsPodVerb = (field: string, verb: string): object => ({
   reason: 'Forbidden',
 });
 
-export const backupPolicyObjects = (): KubernetesObject[] => [
-  ...lockPolicyObjects(),
+export const backupAuthorPolicyObjects = (): KubernetesObject[] => [
   ...authorPolicy('holdfast-claim-backups', computeNodeBackups, {
     validations: [
       needsPodVerb('claim', 'create'),

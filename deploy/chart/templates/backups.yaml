@@ -1,6 +1,11 @@
 {{- if include "holdfast.hasController" . }}
-{{- range (.Files.Get "generated/backup-policies.yaml" | fromYaml).objects }}
+{{- $policies := .Files.Get "generated/backup-policies.yaml" | fromYaml }}
+{{- range $policies.lock }}
 {{- include "holdfast.confinedPolicy" (list $ .) }}
+{{- end }}
+{{- range $policies.authors }}
+---
+{{ toYaml . }}
 {{- end }}
 {{- if not (.Values.vm).enabled }}
 {{- /* vm.yaml has the same objects, and keeps them after an uninstall. */}}

@@ -30,7 +30,7 @@ const templates = manifests.filter(({ kind }) => kind === HOOK_TEMPLATE.kind);
 test('the docs contain every recipe', () => {
   expect(templates.map(({ metadata }) => metadata.name)).toEqual([
     ...['no-players', 'drain-players', 'match-over', 'restart-politely', 'save-palworld'],
-    ...['error-rate', 'migrate', 'datadog-errors', 'new-relic-errors', 'canary-errors'],
+    ...['error-rate', 'migrate', 'backup', 'datadog-errors', 'new-relic-errors', 'canary-errors'],
   ]);
 });
 

@@ -56,6 +56,8 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameStatefulSet.spec.serviceTemplate.portRange': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.serviceTemplate.whenScaled': 'described in docs/reference/game-deployment.md',
   'GameStatefulSet.spec.players': 'examples/ddnet shows the same field of a GameDeployment',
+  'GameDeployment.spec.backupOnStop': 'described in docs/guides/world-backups.md',
+  'GameStatefulSet.spec.backupOnStop': 'described in docs/guides/world-backups.md',
   'GameStatefulSet.spec.config': 'examples/settings shows the same field of a GameDeployment',
   'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests covers it',
 };

@@ -51,6 +51,7 @@ describe('rendering', () => {
         '--hook-job-service-accounts=default',
         '--hook-providers=web,prometheus,kubernetes,rcon',
         `--agones-sdk-image=${IMAGE.repository}:${readVersion()}`,
+        '--restic-image=registry.example.com/holdfast:0.10.0',
         '--agones-sdk-list-name=matches',
       ],
       ports: [{ containerPort: readConfig({}, {}).listen.port }],

@@ -72,6 +72,7 @@ test('what holds something back is limited to the list, and what protects is not
     ...['gamedeployments', 'gamestatefulsets', 'hooktemplates', 'playerguards', 'services'].map(
       (kind) => `holdfast-keep-roles-${kind}`,
     ),
+    'holdfast-locked-claims',
     'holdfast-one-server-per-world',
     'holdfast-replica-sets',
     'holdfast-service-in-use',

@@ -7,6 +7,16 @@ spec:
   selector:
     matchLabels: { tier: db }
     matchExpressions: [{ key: stage, operator: NotIn, values: [test] }]
+  claimSelector:
+    matchLabels: { app: world }
+    matchExpressions: [{ key: stage, operator: NotIn, values: [test] }]
+  hooks:
+    before: &hook
+      templateName: save-off
+      args: [{ name: level, value: overworld }]
+      activeDeadlineSeconds: 60
+      ttlSecondsAfterFinished: 60
+    after: *hook
   cron: "0 4 * * *"
   timeZone: Europe/Berlin
   keep: { last: 2, daily: 7, weekly: 4, monthly: 6 }
@@ -14,6 +24,7 @@ spec:
 status:
   observedGeneration: 1
   computeNodes: 2
+  claims: 1
   lastRunAt: "2026-01-01T03:00:00Z"
   lastRetryAt: "2026-01-01T03:10:00Z"
   nextRunAt: "2026-01-03T03:00:00Z"

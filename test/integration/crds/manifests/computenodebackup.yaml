@@ -138,3 +138,80 @@ status:
   reason: RestoringBackup
   message: Copying the disk
   activeCopy: { id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13, backup: monday, role: Target }
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNodeBackup
+metadata:
+  name: world-early
+spec:
+  claim: world
+  repository: offsite
+  hooks:
+    before: &hook
+      templateName: save-off
+      args: [{ name: level, value: overworld }]
+      activeDeadlineSeconds: 60
+      ttlSecondsAfterFinished: 60
+    after: *hook
+  atStop:
+    when: Before
+    server: &server
+      workload: Deployment/world
+      pod: world-5b7d9-x2k4q
+      podUid: world-uid
+      revision: world-5b7d9
+      image: game:1
+      runAsUser: 1000
+      runAsGroup: 3000
+      fsGroup: 2000
+      supplementalGroups: [4000]
+status:
+  observedGeneration: 1
+  phase: Completed
+  consistency: Held
+  server: *server
+  hold:
+    stage: After
+    pod: world-5b7d9-x2k4q
+    podUid: world-uid
+    process: x7k2m9b
+    hookRun: backup-after-x7k2m9b
+    failures: 1
+    failedAt: "2026-01-02T03:04:05Z"
+    message: The game does not answer
+  snapshot:
+    id: 5d41402abc4b2a76b9719d911017c5925d41402abc4b2a76b9719d911017c592
+    takenAt: "2026-01-02T03:04:00Z"
+    files: []
+    world:
+      namespace: default
+      name: world
+      uuid: claim-uid
+      clusterUid: cluster-uid
+      size: 10Gi
+      storageClassName: local
+      accessModes: [ReadWriteOnce]
+      labels: { app: world }
+      server: *server
+      consistency: Held
+      isAfterStop: false
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNodeBackup
+metadata:
+  name: world-restore
+spec:
+  claim: world
+  repository: offsite
+  stop: { user: developer, reason: bad update, notAfter: "2026-01-02T04:00:00Z", hold: false, revisions: [world-7c8f6] }
+  restore: { backup: world-early, skipBackup: true }
+status:
+  observedGeneration: 1
+  phase: Skipped
+  restore:
+    phase: Completed
+    reason: Completed
+    message: All files are verified
+    snapshot: 5d41402abc4b2a76b9719d911017c5925d41402abc4b2a76b9719d911017c592
+    startedAt: "2026-01-02T03:50:00Z"
+    completedAt: "2026-01-02T03:51:00Z"

@@ -10,6 +10,7 @@ spec:
   replicas: 20
   minReadySeconds: 5
   revisionHistoryLimit: 4
+  backupOnStop: offsite
   progressDeadlineSeconds: 900
   disableReadinessGate: false
   selector:

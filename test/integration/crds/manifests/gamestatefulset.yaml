@@ -8,6 +8,7 @@ spec:
   replicas: 3
   podManagementPolicy: Parallel
   revisionHistoryLimit: 4
+  backupOnStop: offsite
   progressDeadlineSeconds: 900
   disableReadinessGate: true
   reserveOrders: [1, 4]

@@ -142,6 +142,7 @@ status:
       measurements:
         - phase: Successful
           message: No player is left.
+          unschedulable: false
           startedAt: "2026-01-02T03:04:05Z"
           finishedAt: "2026-01-02T03:04:06Z"
           resumeAt: "2026-01-02T03:04:16Z"

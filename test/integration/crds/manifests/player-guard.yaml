@@ -3,6 +3,7 @@ kind: PlayerGuard
 metadata:
   name: world
 spec:
+  backupOnStop: offsite
   selector:
     matchLabels: { app: world }
     matchExpressions:
