@@ -15,6 +15,8 @@ if (Number.parseInt(process.versions.node, 10) < NEEDED_NODE) {
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '64';
 
 async function main(): Promise<void> {
+  // Not a command for people. A game is down while this starts, so it loads nothing of the CLI.
+  if (process.argv[2] === 'restic-task') return (await import('../vm-agent/restic/main.ts')).runResticPod();
   if (process.argv[2] !== 'controller') (await import('./compile-cache.ts')).useCompileCache();
   await (await import('./command.ts')).runCommand(process.argv);
 }

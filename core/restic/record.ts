@@ -13,6 +13,8 @@ export const ROOT_FILE = 'root.qcow2';
 export const UEFI_FILE = 'uefi-variables.fd';
 /** The folder with the files of a claim. */
 export const WORLD_FOLDER = 'world';
+/** At the top of a claim, it belongs to the file system. It is neither backed up nor deleted. */
+export const LOST_AND_FOUND = 'lost+found';
 export const dataDiskFile = (name: string): string => `data-${name}.qcow2`;
 
 export interface RecordedFile {

@@ -42,7 +42,8 @@ export const BINARY_NAMES = [
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
 export type BinarySource =
-  | { kind: 'conda'; spec: string }
+  /** `platform` is conda's name of another machine's. */
+  | { kind: 'conda'; spec: string; platform?: string }
   /** For a program that needs the libraries and data files of its environment. */
   | { kind: 'conda-environment'; spec: string }
   | { kind: 'go-build'; moduleDir: string; package: string; linkerFlags: string; flags?: readonly string[] }
@@ -52,6 +53,9 @@ export type BinarySource =
 
 /** Of the production Temporal. A test checks that the chart, Compose and the manual name the same. */
 export const TEMPORAL_VERSIONS = { server: '1.31.7', ui: '2.49.1' } as const;
+
+/** A test checks that the Dockerfile names the same. */
+export const RESTIC_VERSION = '0.18.1';
 
 /** The patch release of each minor version. The newest is built from go.mod; the others come from conda-forge. */
 export const KUBERNETES_RELEASES = {
@@ -133,7 +137,7 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     cosign: conda('cosign=3.0.4'),
     grpcurl: conda('grpcurl=1.9.3'),
     coredns: condaOr('coredns=1.8.4', goInstall('github.com/coredns/coredns@v1.12.1')),
-    restic: condaOr('restic=0.18.1', goInstall('github.com/restic/restic/cmd/restic@v0.18.1')),
+    restic: condaOr(`restic=${RESTIC_VERSION}`, goInstall(`github.com/restic/restic/cmd/restic@v${RESTIC_VERSION}`)),
     minio: conda('minio-server=2025.01.20.14.49.07'),
     etcd: hasOldEtcd(kubernetes) ? conda(CONDA_PACKAGES.etcd) : fromGoMod('go.etcd.io/etcd/server/v3'),
     kwok: fromGoMod('sigs.k8s.io/kwok/cmd/kwok'),

@@ -46,8 +46,12 @@ export async function buildBinaries(
 
 /** Like `buildBinaries`, for a Go program in a separate module. */
 export async function buildModule(name: string, moduleDir: string, log: Log): Promise<string> {
-  const program: Program = { name, source: { kind: 'go-build', moduleDir, package: '.', linkerFlags: '-s -w' } };
-  await buildMissing([program], log, {});
+  return buildProgram({ name, source: { kind: 'go-build', moduleDir, package: '.', linkerFlags: '-s -w' } }, log);
+}
+
+/** Like `buildBinaries`, for a program from any source. */
+export async function buildProgram(program: Program, log: Log, options: BuildOptions = {}): Promise<string> {
+  await buildMissing([program], log, options);
   return cachedPath(program);
 }
 

@@ -53,13 +53,13 @@ export async function fetchProgram({ name, source }: Program, scratch: string, s
   switch (source.kind) {
     case 'conda':
       // These are Go programs that need no library from their environment, so the file can be moved out of it.
-      await createCondaEnvironment(source.spec, output, signal);
+      await createCondaEnvironment(source, output, signal);
       return join(output, 'bin', name);
     case 'conda-environment': {
       // An environment cannot be moved, so only a link to it is. An interrupted build may have left a part of it.
       const prefix = join(cacheDirectory('conda'), 'envs', `${name}-${versionKey(source)}`);
       rmSync(prefix, { recursive: true, force: true });
-      await createCondaEnvironment(source.spec, prefix, signal);
+      await createCondaEnvironment(source, prefix, signal);
       symlinkSync(join(prefix, 'bin', name), output);
       return output;
     }
@@ -89,6 +89,11 @@ export async function fetchProgram({ name, source }: Program, scratch: string, s
   }
 }
 
-async function createCondaEnvironment(spec: string, prefix: string, signal?: AbortSignal): Promise<void> {
-  await run('micromamba', listCondaArguments(cacheDirectory('conda'), prefix, [spec]), { signal });
+async function createCondaEnvironment(
+  { spec, platform }: { spec: string; platform?: string },
+  prefix: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const wanted = platform === undefined ? [spec] : [`--platform=${platform}`, '--no-deps', spec];
+  await run('micromamba', listCondaArguments(cacheDirectory('conda'), prefix, wanted), { signal });
 }

@@ -17,6 +17,7 @@ import { VmError } from '../failure.ts';
 import { stageDisks } from '../snapshot/reader.ts';
 import { createKey, publicKeyOf } from '../transfer/keys.ts';
 import type { TaskContext } from './context.ts';
+import { timeFlag } from './draft.ts';
 import { findMismatchedDisks, parseRecord, toListed } from './record.ts';
 import { watchProgress } from './stall.ts';
 import { storeSnapshot } from './store.ts';
@@ -99,7 +100,7 @@ function upload(record: SnapshotRecord, context: TaskContext): Promise<string> {
   const flags = [
     `--host=${snapshotHost(record.vm)}`,
     `--tag=${snapshotTags(record).join(',')}`,
-    `--time=${new Date(record.takenAt).toISOString().replace('T', ' ').replace('Z', '')}`,
+    timeFlag(record.takenAt),
   ];
   return storeSnapshot(names, flags, context);
 }

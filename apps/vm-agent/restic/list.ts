@@ -59,7 +59,8 @@ async function readBatch(
     if (hasFailed && !hasAccess) await confirmAccess(restic);
     hasAccess = true;
     const record = hasFailed ? undefined : parseRecord(result.stdout);
-    const listed = record && !lacksFiles(snapshot, record.files.length + 1) && toListed(snapshot.id, record);
+    const isComplete = record && ('world' in record || !lacksFiles(snapshot, record.files.length + 1));
+    const listed = isComplete && toListed(snapshot.id, record);
     if (!listed || jsonBytes([listed]) > roomBytes) unreadable.push(snapshot.id);
     else if (added.length < MAX_ADDED && jsonBytes([...added, listed]) <= roomBytes) added.push(listed);
     else return { added, unreadable, hasMore: true };

@@ -9,9 +9,8 @@ import { causeOf, messageOf, VmError } from '../failure.ts';
 import { isOwnWithoutTag } from '../old-formats.ts';
 import type { TaskContext } from './context.ts';
 import { prune } from './prune.ts';
-import { firstOfEachVm, lacksFiles, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
+import { firstOfEachVm, lacksFiles, listDrafts, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
 import { EXIT, errorOf, type Restic } from './restic.ts';
-import { listDrafts } from './store.ts';
 import { checkStructure, verify } from './verify.ts';
 
 export interface MaintenanceOutcome {

@@ -7,11 +7,14 @@ import {
   ROOT_FILE,
   type SnapshotRecord,
   UEFI_FILE,
+  type WorldRecord,
 } from '../../../core/restic/record.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { VmError } from '../failure.ts';
 import { dumpFile, hasMetBadData, readAgain, shortId } from './repository.ts';
 import type { Restic } from './restic.ts';
+
+type AnyRecord = SnapshotRecord | WorldRecord;
 
 export const MAX_RECORD_FILE_BYTES = 2 ** 21;
 /** Leaves room in a report for the rest of a listing. */
@@ -20,9 +23,11 @@ const MAX_LISTED_BYTES = 180_000;
 export const jsonBytes = (value: object): number => Buffer.byteLength(JSON.stringify(value));
 
 /** Names each field, so that no secret which a later release adds can reach a report. */
-export function toListed(id: string, record: SnapshotRecord): ListedSnapshot {
-  const { version, backup, schedule, attempt, takenAt, capture, vm, files } = record;
-  return { id, record: { version, backup, schedule, attempt, takenAt, capture, vm, files } };
+export function toListed(id: string, record: AnyRecord): ListedSnapshot {
+  const { version, backup, schedule, attempt, takenAt } = record;
+  const subject =
+    'world' in record ? { world: record.world } : { capture: record.capture, vm: record.vm, files: record.files };
+  return { id, record: { version, backup, schedule, attempt, takenAt, ...subject } };
 }
 
 /** Disks without a file, and files without a disk. */
@@ -33,25 +38,33 @@ export function findMismatchedDisks({ vm, files }: Pick<SnapshotRecord, 'vm' | '
   return [...expected, ...present].filter((name) => expected.includes(name) !== present.includes(name));
 }
 
+const areTexts = (...values: unknown[]): boolean => values.every((value) => typeof value === 'string');
+const areNamed = (list: unknown): boolean => Array.isArray(list) && list.every((item) => areTexts(item?.name));
+
 /** Checks what the tasks rely on. The controller validates the other fields. */
-export function parseRecord(text: string): SnapshotRecord | undefined {
-  const record = parseJson<SnapshotRecord>(text);
+export function parseRecord(text: string): AnyRecord | undefined {
+  const record = parseJson<AnyRecord>(text);
   if (record?.version !== RECORD_VERSION) return undefined;
-  const { backup, attempt, takenAt, vm, files, userData = '' } = record;
-  const texts = [backup, attempt, takenAt, userData, vm?.namespace, vm?.name, vm?.uuid, vm?.mac, vm?.manifest];
-  const areNamed = (list: unknown): boolean =>
-    Array.isArray(list) && list.every((item) => typeof item?.name === 'string');
   const isValid =
-    texts.every((value) => typeof value === 'string') &&
-    areNamed(vm.claims) &&
-    areNamed(files) &&
-    files.every(({ virtualBytes }) => Number.isSafeInteger(virtualBytes)) &&
-    findMismatchedDisks(record).length === 0 &&
+    areTexts(record.backup, record.attempt, record.takenAt) &&
+    ('world' in record ? describesWorld(record) : describesVm(record)) &&
     jsonBytes(toListed('', record)) <= MAX_LISTED_BYTES;
   return isValid ? record : undefined;
 }
 
-export async function readRecord(restic: Restic, snapshot: string): Promise<SnapshotRecord> {
+const describesWorld = ({ world }: WorldRecord): boolean => areTexts(world?.namespace, world?.name, world?.uuid);
+
+const describesVm = ({ vm, files, userData = '' }: SnapshotRecord): boolean =>
+  areTexts(userData, vm?.namespace, vm?.name, vm?.uuid, vm?.mac, vm?.manifest) &&
+  areNamed(vm.claims) &&
+  areNamed(files) &&
+  files.every(({ virtualBytes }) => Number.isSafeInteger(virtualBytes)) &&
+  findMismatchedDisks({ vm, files }).length === 0;
+
+export const mismatch = (snapshot: string, problem: string): VmError =>
+  new VmError('SnapshotMismatch', `Snapshot ${shortId(snapshot)} ${problem}`);
+
+export async function readRecord(restic: Restic, snapshot: string): Promise<AnyRecord> {
   const result = await dumpFile(restic, snapshot, RECORD_FILE, MAX_RECORD_FILE_BYTES);
   const text = hasMetBadData(result)
     ? await readAgain(restic, snapshot, RECORD_FILE, MAX_RECORD_FILE_BYTES)

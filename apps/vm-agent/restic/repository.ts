@@ -1,6 +1,6 @@
 /** Opens a repository and reads from it. Reads take no lock, so they work with read-only keys and despite a stale lock. */
 import { DAMAGED, type ResticTask } from '../../../core/restic/protocol.ts';
-import { SNAPSHOT_TAG } from '../../../core/restic/record.ts';
+import { SNAPSHOT_TAG, WORLD_TAG } from '../../../core/restic/record.ts';
 import { VmError } from '../failure.ts';
 import { unreachable } from './bucket-errors.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
@@ -12,6 +12,8 @@ export interface Snapshot {
   hostname?: string;
   tags?: string[];
   paths: string[];
+  /** The snapshot that `restic rewrite` has made this one from. */
+  original?: string;
   summary?: { total_files_processed: number };
 }
 
@@ -23,6 +25,15 @@ export interface Inventory {
   /** Those of `ids` that restic cannot load. */
   unloadable: string[];
 }
+
+/** The tag of a VM's draft, and the host of a world's. It is stored in users' buckets, and must not change. */
+export const DRAFT = 'holdfast-draft';
+
+const isOfWorld = ({ tags = [] }: Snapshot): boolean => tags.includes(WORLD_TAG);
+
+/** A draft has not been read back, and may lack files. */
+const isDraft = (snapshot: Snapshot): boolean =>
+  isOfWorld(snapshot) ? snapshot.hostname === DRAFT : (snapshot.tags ?? []).includes(DRAFT);
 
 /** restic retries a failing request for about 15 minutes, but gives up on damaged data at once. */
 const RETRYING_MS = 600_000;
@@ -52,25 +63,31 @@ export const shortId = (id: string): string => id.slice(0, 8);
 export const listIds = async (restic: Restic, type: 'snapshots' | 'locks' | 'packs'): Promise<string[]> =>
   (await restic.run(['list', type, '--no-lock'])).match(/^[0-9a-f]{64}$/gm) ?? [];
 
+export const listSnapshots = async (restic: Restic, ...filters: string[]): Promise<Snapshot[]> =>
+  JSON.parse(await restic.run(['snapshots', '--no-lock', ...filters]));
+
+export const listDrafts = async (restic: Restic): Promise<string[]> =>
+  (await listSnapshots(restic)).filter(isDraft).map(({ id }) => id);
+
 /** `restic snapshots` skips what it cannot load and still succeeds, so only the list of files shows what is gone. */
 export async function readInventory(restic: Restic): Promise<Inventory> {
   const files = await listIds(restic, 'snapshots');
-  const snapshots: Snapshot[] = files.length === 0 ? [] : JSON.parse(await restic.run(['snapshots', '--no-lock']));
+  const snapshots = files.length === 0 ? [] : await listSnapshots(restic);
   const loaded = new Set(snapshots.map(({ id }) => id));
   return {
     own: snapshots
-      .filter(({ tags }) => tags?.includes(SNAPSHOT_TAG))
+      .filter((snapshot) => (snapshot.tags?.includes(SNAPSHOT_TAG) || isOfWorld(snapshot)) && !isDraft(snapshot))
       .toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time)),
     ids: new Set([...files, ...loaded]),
     unloadable: files.filter((id) => !loaded.has(id)),
   };
 }
 
-/** restic saves a snapshot even if it could not read a file. */
-export const lacksFiles = ({ paths, summary }: Snapshot, expected: number = paths.length): boolean =>
-  summary !== undefined && summary.total_files_processed < expected;
+/** restic saves a snapshot even if it could not read a file. That of a world then remains a draft. */
+export const lacksFiles = (snapshot: Snapshot, expected: number = snapshot.paths.length): boolean =>
+  !isOfWorld(snapshot) && (snapshot.summary?.total_files_processed ?? expected) < expected;
 
-/** The first snapshot of each VM, as `snapshotTags` tells them apart. */
+/** The first snapshot of each VM and world, as `snapshotTags` tells them apart. */
 export function firstOfEachVm(snapshots: readonly Snapshot[]): Snapshot[] {
   const vmOf = ({ hostname, tags }: Snapshot): string => `${hostname} ${tags?.find((tag) => tag.startsWith('uuid='))}`;
   return [...Map.groupBy(snapshots, vmOf).values()].map(([first]) => first!);

@@ -29,7 +29,16 @@ export interface ResticMessage {
   message?: string;
   error?: { message?: string };
   percent_done?: number;
+  total_bytes?: number;
   snapshot_id?: string;
+  files_new?: number;
+  files_changed?: number;
+  /** The file that an error is about. */
+  item?: string;
+  during?: string;
+  /** Of `restic diff`. */
+  path?: string;
+  modifier?: string;
 }
 
 export interface CallOptions {
@@ -38,6 +47,8 @@ export interface CallOptions {
   /** Further output is discarded. */
   maxBytes?: number;
   onMessage?(message: ResticMessage): void;
+  /** `text` has no credentials. */
+  onError?(text: string, message: ResticMessage): void;
 }
 
 export interface ResticResult {
@@ -50,7 +61,7 @@ export interface ResticResult {
   failingMs: number;
 }
 
-export const EXIT = { ok: 0, failed: 1, noRepository: 10, locked: 11, wrongPassword: 12 };
+export const EXIT = { ok: 0, failed: 1, incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 };
 
 /** Within the pod's grace period. restic cannot remove its lock from a hung bucket, and would try for a minute. */
 const KILL_AFTER_MS = 7000;
@@ -113,7 +124,8 @@ export class Restic {
     const readOutput = collectOutput(child.stdout, options);
     // restic would retry for 15 minutes. Once the bucket has accepted the keys, a refusal may be a passing fault.
     const refused = new AbortController();
-    const readErrors = this.#collectErrors(child.stderr, command, (error) => {
+    const readErrors = this.#collectErrors(child.stderr, command, (error, message) => {
+      options.onError?.(error, message);
       if (isBucketFull(error)) refused.abort(bucketFull(error));
       else if (limit === 'openMs' && explainRefusal(error)) refused.abort(unreachable(error));
     });
@@ -148,7 +160,7 @@ export class Restic {
   #collectErrors(
     input: Readable,
     command: string,
-    onError: (error: string) => void,
+    onError: (error: string, message: ResticMessage) => void,
   ): () => Pick<ResticResult, 'errors' | 'failingMs'> {
     const { secrets } = this.#options.credentials;
     let lines: string[] = [];
@@ -163,7 +175,7 @@ export class Restic {
       log(`restic ${command}`, { error });
       firstAtMs ??= performance.now();
       lines = [...lines.slice(0, 1), error];
-      onError(error);
+      onError(error, parsed ?? {});
     });
     return () => ({ errors: lines.join('; '), failingMs: firstAtMs === undefined ? 0 : performance.now() - firstAtMs });
   }

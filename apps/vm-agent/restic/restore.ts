@@ -1,7 +1,7 @@
 /** The `Restore` task. No disk gets its name before all are downloaded and checked, and the root disk gets it last. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, lstat, mkdir, readdir, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { dataDiskPath } from '../../../core/compute-node/pod/layout.ts';
@@ -17,9 +17,10 @@ import { fsync, readShared, renameDurably } from '../files.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
 import { findShortage, measureSpace } from '../transfer/target/space.ts';
 import type { TaskContext } from './context.ts';
-import { readRecord } from './record.ts';
-import { readAgain, shortId } from './repository.ts';
+import { mismatch, readRecord } from './record.ts';
+import { readAgain } from './repository.ts';
 import { EXIT, errorOf } from './restic.ts';
+import { isFull } from './space.ts';
 
 interface Target {
   field: string;
@@ -37,8 +38,6 @@ interface Target {
 
 /** Says which restore has written the disk next to it. */
 const MARKER_FILE = 'restored-by';
-/** restic writes up to 8 MiB at once. */
-const FULL_BELOW_BYTES = 8 * 2 ** 20;
 
 const markerOf = ({ restoreId, snapshot }: RestoreTask): string => `${restoreId} ${snapshot}\n`;
 const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
@@ -46,12 +45,12 @@ const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, 
 /** Returns the files whose disks existed before this restore. */
 export async function restore(task: RestoreTask, context: TaskContext): Promise<string[]> {
   const record = await readRecord(context.restic, task.snapshot);
-  const mismatch = (problem: string): VmError =>
-    new VmError('SnapshotMismatch', `Snapshot ${shortId(task.snapshot)} ${problem}`);
-  if (record.vm.uuid !== task.uuid) throw mismatch(`is not of the VM with UUID ${task.uuid}`);
+  if ('world' in record || record.vm.uuid !== task.uuid)
+    throw mismatch(task.snapshot, `is not of the VM with UUID ${task.uuid}`);
   const { pending, kept } = await sortTargets(task, listTargets(task, record, context));
   for (const target of pending) {
-    if (!record.files.some(({ name }) => name === target.file)) throw mismatch(`has no disk for ${target.field}`);
+    if (!record.files.some(({ name }) => name === target.file))
+      throw mismatch(task.snapshot, `has no disk for ${target.field}`);
     await checkDeviceSize(target, target.virtualBytes, context.signal);
   }
   if (task.isRootShared && pending.some(({ file }) => file === ROOT_FILE)) await checkRootSpace(task, context);
@@ -145,8 +144,7 @@ async function download(
     onMessage: ({ percent_done = 0 }) => onProgress(percent_done),
   });
   if (result.code === EXIT.ok) return;
-  const { bavail, bsize } = await statfs(temporary);
-  if (bavail * bsize < FULL_BELOW_BYTES)
+  if (await isFull(temporary))
     throw new VmError('NoSpace', `${field}: the volume has no space for the disk of the backup`);
   if (result.code === EXIT.failed) for (const file of files) await readAgain(restic, snapshot, file, 0);
   throw errorOf(result);

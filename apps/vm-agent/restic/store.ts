@@ -5,16 +5,13 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJson } from '../../../core/util/parse-json.ts';
-import { messageOf, VmError } from '../failure.ts';
+import { messageOf } from '../failure.ts';
 import { log } from '../log.ts';
 import type { TaskContext } from './context.ts';
-import { confirmAccess, hasMetBadData, type Snapshot } from './repository.ts';
+import { blameIndex, lockFlagOf, readBack, repositoryDamaged } from './draft.ts';
+import { DRAFT } from './repository.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
 import { repairBesideBackups } from './verify.ts';
-
-/** It is stored in users' buckets, and must not change. */
-const DRAFT_TAG = 'holdfast-draft';
 
 interface Upload extends TaskContext {
   names: string[];
@@ -30,7 +27,7 @@ type Draft = { id: string; damage?: undefined } | { damage: string };
 export async function storeSnapshot(names: string[], flags: string[], context: TaskContext): Promise<string> {
   // This throws for an absent file, which restic would skip.
   const totalBytes = names.reduce((sum, name) => sum + statSync(join(context.directories.stage, name)).size, 0);
-  const lockFlag = `--retry-lock=${context.limits.lockMs}ms`;
+  const lockFlag = lockFlagOf(context);
   const upload: Upload = { ...context, names, totalBytes, lockFlag, saved: [] };
   let stored: string | undefined;
   try {
@@ -45,12 +42,6 @@ export async function storeSnapshot(names: string[], flags: string[], context: T
   }
 }
 
-/** The drafts that backups could not remove. */
-export async function listDrafts(restic: Restic): Promise<string[]> {
-  const drafts = parseJson<Snapshot[]>(await restic.run(['snapshots', '--no-lock', `--tag=${DRAFT_TAG}`]));
-  return drafts?.map(({ id }) => id) ?? [];
-}
-
 async function storeIntactDraft(upload: Upload): Promise<string> {
   const first = await storeDraft(upload);
   if (first.damage === undefined) return first.id;
@@ -61,29 +52,15 @@ async function storeIntactDraft(upload: Upload): Promise<string> {
   );
   const second = await storeDraft(upload);
   if (second.damage === undefined) return second.id;
-  throw new VmError(
-    'RepositoryDamaged',
-    `Data that this backup needs is missing or damaged in the bucket. The repository verifies itself next, and a new backup then uploads that data again: ${second.damage}`,
-  );
+  throw repositoryDamaged(second.damage);
 }
 
 async function storeDraft(upload: Upload): Promise<Draft> {
-  const { restic, lockFlag } = upload;
-  const { id, result } = await runBackup(upload, ['--force', `--tag=${DRAFT_TAG}`]);
-  if (id === undefined) {
-    if (result.code !== EXIT.failed || !(await hasBadIndex(restic))) throw errorOf(result);
-    await confirmAccess(restic);
-    return { damage: result.errors };
-  }
-  // restic checks each chunk against its hash. The lock keeps another cluster's prune from moving the chunks meanwhile.
-  const read = await restic.attempt(['dump', lockFlag, '--target=/dev/null', id, '/']);
-  if (!hasMetBadData(read)) return { id };
-  await confirmAccess(restic);
-  return { damage: read.errors };
+  const { id, result } = await runBackup(upload, ['--force', `--tag=${DRAFT}`]);
+  if (id === undefined) return { damage: await blameIndex(upload.restic, result) };
+  const damage = await readBack(id, upload);
+  return damage === undefined ? { id } : { damage };
 }
-
-const hasBadIndex = async (restic: Restic): Promise<boolean> =>
-  hasMetBadData(await restic.attempt(['list', 'blobs', '--no-lock'], { maxBytes: 0 }));
 
 /** `id` is set only if the snapshot has all files. */
 async function runBackup(upload: Upload, flags: string[]): Promise<{ id?: string; result: ResticResult }> {

@@ -19,13 +19,15 @@ import { backUp, type StageDisks } from './backup.ts';
 import type { TaskContext } from './context.ts';
 import { readCredentials } from './credentials.ts';
 import { list } from './list.ts';
-import { jsonBytes, readRecord } from './record.ts';
+import { jsonBytes, mismatch, readRecord } from './record.ts';
 import { Reporter } from './reporter.ts';
-import { openRepository, shortId } from './repository.ts';
+import { openRepository } from './repository.ts';
 import { Restic } from './restic.ts';
 import { restore } from './restore.ts';
 import { eraseStage } from './stage.ts';
 import { TIME_LIMITS, type TimeLimits } from './stall.ts';
+import { backUpWorld } from './world-backup.ts';
+import { restoreWorld } from './world-restore.ts';
 
 export interface TaskOptions {
   directories: ResticDirectories;
@@ -84,8 +86,8 @@ async function perform(
   context: TaskContext,
   stageDisks?: StageDisks,
 ): Promise<Partial<ResticReport>> {
-  // For a backup, `running` would mean that it has the disks.
-  if (task.kind !== 'Backup') context.reporter.set({ state: 'running' });
+  // For a backup, `running` would mean that it has the data.
+  if (task.kind !== 'Backup') context.reporter.set({ state: task.kind === 'WorldBackup' ? 'staging' : 'running' });
   const repositoryId = await openRepository(context.restic, task);
   switch (task.kind) {
     case 'Backup':
@@ -94,6 +96,11 @@ async function perform(
       return { kept: await restore(task, context) };
     case 'UserData':
       return { sealedUserData: await sealUserData(task, context.restic) };
+    case 'WorldBackup':
+      return { snapshot: await backUpWorld(task, context) };
+    case 'WorldRestore':
+      await restoreWorld(task, context);
+      return {};
     case 'List':
       return { listing: await list(task, repositoryId, context) };
     default:
@@ -103,8 +110,9 @@ async function perform(
 
 /** Encrypts the bytes of the user data, as `ResticReport.sealedUserData` describes. */
 async function sealUserData({ snapshot, key }: UserDataTask, restic: Restic): Promise<string> {
-  const { userData } = await readRecord(restic, snapshot);
-  if (userData === undefined) throw new VmError('SnapshotMismatch', `Snapshot ${shortId(snapshot)} has no user data`);
+  const record = await readRecord(restic, snapshot);
+  const userData = 'world' in record ? undefined : record.userData;
+  if (userData === undefined) throw mismatch(snapshot, 'has no user data');
   const nonce = randomBytes(12);
   const cipher = createCipheriv('aes-256-gcm', Buffer.from(key, 'base64'), nonce);
   const ciphertext = Buffer.concat([cipher.update(Buffer.from(userData, 'base64')), cipher.final()]);

@@ -1,17 +1,19 @@
-/** The controller's image: Node and the npm package, without a shell. The Dockerfile has the same settings. */
+/** The controller's image: Node, restic and the npm package, without a shell. The Dockerfile has the same settings. */
 import { readVersion } from '../../../workers/version.ts';
 import { ARCHITECTURES } from './architecture.ts';
 import type { ImageDefinition } from './build.ts';
 import { installPackage } from './install-package.ts';
 import { MEMORY_ENV, NODE_FLAGS } from './memory-settings.ts';
 import { addNode, NODE_LIBRARIES } from './node.ts';
+import { addRestic } from './restic.ts';
 
 export const holdfastImage: ImageDefinition = {
   architectures: ARCHITECTURES,
-  // coreutils has the /usr/bin/env that starts the `holdfast` command.
+  // coreutils has the /usr/bin/env that starts the `holdfast` command, and the `sync` that ends a restore.
   debianPackages: [...NODE_LIBRARIES, 'coreutils'],
   async addFiles(root, signal, architecture) {
     await addNode(root, architecture, signal);
+    await addRestic(root, architecture, signal);
     await installPackage(root, architecture, signal);
   },
   entrypoint: ['/usr/local/bin/node', ...NODE_FLAGS, '--', '/usr/local/bin/holdfast'],

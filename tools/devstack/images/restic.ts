@@ -1,17 +1,18 @@
-/** restic for the VM agent's image, with its licenses and a list of its Go modules. */
+/** restic for an image, with its licenses and a list of its Go modules. */
 import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildBinaries } from '../build.ts';
-import { run } from '../run.ts';
+import { RESTIC_VERSION } from '../binaries.ts';
+import { buildBinaries, buildProgram } from '../build.ts';
+import { type Architecture, CONDA_PLATFORM, HOST_ARCHITECTURE } from './architecture.ts';
 import { log } from './build.ts';
 import { licensePath } from './licenses.ts';
 
-export async function addRestic(root: string, signal?: AbortSignal): Promise<void> {
-  const { restic } = await buildBinaries(['restic'], log, { signal });
+export async function addRestic(root: string, architecture: Architecture, signal?: AbortSignal): Promise<void> {
+  const restic = await fetchRestic(architecture, signal);
   copyFileSync(restic, join(root, 'usr/bin/restic'));
   // The cache of binaries keeps only the program, so the checkout has the texts from info/licenses of conda-forge's package.
   cpSync(join(import.meta.dirname, 'restic-license.txt'), join(root, licensePath('restic')));
-  const components = [...(await listModules(restic, signal))].map(([name, version]) => ({
+  const components = [...listModules(restic)].map(([name, version]) => ({
     type: 'library',
     name,
     version,
@@ -21,17 +22,24 @@ export async function addRestic(root: string, signal?: AbortSignal): Promise<voi
   writeFileSync(join(root, 'usr/share/doc/restic/restic.cdx.json'), JSON.stringify(sbom));
 }
 
+async function fetchRestic(architecture: Architecture, signal?: AbortSignal): Promise<string> {
+  if (architecture === HOST_ARCHITECTURE) return (await buildBinaries(['restic'], log, { signal })).restic;
+  const source = { kind: 'conda', spec: `restic=${RESTIC_VERSION}`, platform: CONDA_PLATFORM[architecture] } as const;
+  return buildProgram({ name: 'restic', source }, log, { signal });
+}
+
 /**
  * The version of each module. Scanners usually read this from the program itself, but Go's ELF parser rejects the section
  * table of conda-forge's build. The list is in the file as plain text.
  */
-async function listModules(restic: string, signal?: AbortSignal): Promise<Map<string, string>> {
-  const output = await run(restic, ['version', '--json'], { signal });
-  const { version, go_version: go } = JSON.parse(output) as { version: string; go_version: string };
-  const dependencies = readFileSync(restic, 'latin1').matchAll(/\ndep\t(\S+)\t(v\S+)/g);
+function listModules(restic: string): Map<string, string> {
+  const text = readFileSync(restic, 'latin1');
+  const go = /\xff Go buildinf:.{19}go(\d+(?:\.\d+)+)/s.exec(text)?.[1];
+  if (go === undefined) throw new Error(`${restic} does not name its version of Go`);
+  const dependencies = text.matchAll(/\ndep\t(\S+)\t(v\S+)/g);
   return new Map([
-    ['github.com/restic/restic', `v${version.split(' ')[0]}`],
-    ['stdlib', go.replace(/^go/, '')],
+    ['github.com/restic/restic', `v${RESTIC_VERSION}`],
+    ['stdlib', go],
     ...Array.from(dependencies, ([, name, moduleVersion]) => [name!, moduleVersion!] as const),
   ]);
 }

@@ -40,7 +40,7 @@ export const vmAgentImage: ImageDefinition = {
       addDebianPrograms(root, { ...PROGRAMS, programs: [node, ...PROGRAMS.programs] }, signal);
     await withNode(root, architecture, addPrograms, signal);
     addHoldfastLicense(root);
-    await addRestic(root, signal);
+    await addRestic(root, architecture, signal);
     // restic gets Node's certificate authorities, so that backups and image downloads trust the same servers.
     mkdirSync(join(root, 'etc/ssl/certs'), { recursive: true });
     writeFileSync(join(root, 'etc/ssl/certs/ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);

@@ -1,0 +1,64 @@
+/** The `WorldRestore` task. It takes no lock, so it works with read-only keys. */
+import { execFile } from 'node:child_process';
+import { chmod, lstat, readdir, rmdir, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { WorldRestoreTask } from '../../../core/restic/protocol.ts';
+import { LOST_AND_FOUND, WORLD_FOLDER } from '../../../core/restic/record.ts';
+import { VmError } from '../failure.ts';
+import type { TaskContext } from './context.ts';
+import { mismatch, readRecord } from './record.ts';
+import { readAgain } from './repository.ts';
+import { EXIT, errorOf, type ResticResult } from './restic.ts';
+import { isFull } from './space.ts';
+
+export async function restoreWorld({ snapshot }: WorldRestoreTask, context: TaskContext): Promise<void> {
+  const { restic, directories, signal } = context;
+  const world = join(directories.temporary, WORLD_FOLDER);
+  if (!('world' in (await readRecord(restic, snapshot)))) throw mismatch(snapshot, 'is not of a claim');
+  let result = await download(snapshot, world, context);
+  if (result.code === EXIT.failed) {
+    await readAgain(restic, snapshot, WORLD_FOLDER, 0);
+    // The present files were in the way: restic deletes them last, and cannot change those of another user.
+    await removeContent(Buffer.from(world), LOST_AND_FOUND);
+    result = await download(snapshot, world, context);
+  }
+  if (result.code === EXIT.failed && (await isFull(world)))
+    throw new VmError('NoSpace', "The claim has no space for the files of the backup. Raise the claim's size");
+  if (result.code !== EXIT.ok) throw errorOf(result, 'RestoreFailed');
+  // restic leaves the files in the page cache.
+  await promisify(execFile)('sync', ['--file-system', world], { signal });
+}
+
+/** Leaves the volume's root folder as it is, which often belongs to another user. */
+function download(snapshot: string, world: string, { restic, reporter }: TaskContext): Promise<ResticResult> {
+  // `always` compares the content of each file. The other extended attributes include the SELinux label of a pod.
+  const flags = [
+    '--no-lock',
+    '--sparse',
+    '--verify',
+    '--overwrite=always',
+    '--include-xattr=user.*',
+    '--include-xattr=system.posix_acl_*',
+  ];
+  const target = [`--target=${world}`, '--delete', `--exclude=/${LOST_AND_FOUND}`];
+  return restic.attempt(['restore', `${snapshot}:/${WORLD_FOLDER}`, ...flags, ...target], {
+    onMessage({ percent_done = 0, total_bytes = 0 }) {
+      if (total_bytes > 0) reporter.setProgress(percent_done * total_bytes, total_bytes);
+    },
+  });
+}
+
+/** Also empties read-only folders. It skips what it may not remove, which restic then reports. Names are bytes. */
+async function removeContent(folder: Buffer, except?: string): Promise<void> {
+  const skip = (): undefined => undefined;
+  for (const name of (await readdir(folder, 'buffer').catch(skip)) ?? []) {
+    if (String(name) === except) continue;
+    const path = Buffer.concat([folder, Buffer.from('/'), name]);
+    if ((await lstat(path).catch(skip))?.isDirectory()) {
+      await chmod(path, 0o700).catch(skip);
+      await removeContent(path);
+      await rmdir(path).catch(skip);
+    } else await unlink(path).catch(skip);
+  }
+}
