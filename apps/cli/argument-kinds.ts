@@ -12,6 +12,7 @@ const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
   'audited-kind[/name]': isAuditedKind,
   'kind/name': isWorkloadOrRelease,
   'object/name': (kind) => isWorkloadOrRelease(kind) || isBackupKind(kind),
+  'target/name': (kind) => isWorkloadOrRelease(kind) || kind === 'PlayerGuard',
   'workload/name': isWorkloadKind,
   'gd/name': (kind) => kind === 'GameDeployment',
   'deploy/name': (kind) => kind === 'Deployment',

@@ -67,6 +67,25 @@ const FLEETS_AND_VMS: readonly CommandModule[] = [
   },
 ];
 
+const BACKUPS: readonly CommandModule[] = [
+  {
+    summaries: { backup: "Back up a game's volume" },
+    load: async () => (await import('./worlds/backup.ts')).addBackupCommand,
+  },
+  {
+    summaries: { restore: "Return a game's volume to a backup" },
+    load: async () => (await import('./worlds/restore.ts')).addRestoreCommand,
+  },
+  {
+    summaries: { unlock: 'Let pods start on a volume that a backup has locked' },
+    load: async () => (await import('./worlds/unlock.ts')).addUnlockCommand,
+  },
+  {
+    summaries: { forget: 'Remove a backup from its repository' },
+    load: async () => (await import('./compute-node/backups.ts')).addForgetCommand,
+  },
+];
+
 const SETUP: readonly CommandModule[] = [
   {
     summaries: { install: 'Apply the CRDs and RBAC, and prepare Temporal' },
@@ -118,6 +137,7 @@ export const CATALOG: Readonly<Record<string, readonly CommandModule[]>> = {
   'Everyday commands:': EVERYDAY,
   'Rollouts:': ROLLOUTS,
   'Game servers and VMs:': FLEETS_AND_VMS,
+  'Backups:': BACKUPS,
   [HELP_GROUP]: SETUP,
   'Servers that run in the cluster:': SERVERS,
 };

@@ -18,7 +18,8 @@ async function askInTerminal(question: string): Promise<string | undefined> {
   return value;
 }
 
-async function confirm(warning: string, question: string, action: string, ask: typeof askInTerminal): Promise<void> {
+/** @throws UserFacingError unless the user agrees. */
+export async function confirm(warning: string, question: string, action: string, ask = askInTerminal): Promise<void> {
   const answer = await ask(`${warning}\n${question} [y/N] `);
   if (answer === undefined) throw new UserFacingError(`${warning}\nNothing was sent. To ${action}, add --yes`);
   if (!/^y(es)?$/i.test(answer.trim())) throw new UserFacingError('Nothing was sent');

@@ -42,7 +42,7 @@ import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
-import { backupColumns, repositoryColumns, scheduleColumns } from './compute-node/backup-columns.ts';
+import { backupColumnsFor, repositoryColumns, scheduleColumns } from './compute-node/backup-columns.ts';
 import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { guardColumns } from './guard-page.ts';
@@ -88,8 +88,10 @@ export async function readList(
       return await renderComputeNodes(client, await listVms(client, query), query);
     case COMPUTE_DISK.kind:
       return renderDisks(await listDisks(client, query), query);
-    case COMPUTE_NODE_BACKUP.kind:
-      return renderList(await listBackups(client, query), backupColumns, namespace);
+    case COMPUTE_NODE_BACKUP.kind: {
+      const backups = await listBackups(client, query);
+      return renderList(backups, backupColumnsFor(backups), namespace);
+    }
     case COMPUTE_BACKUP_REPOSITORY.kind:
       return renderList(await listRepositories(client, query), repositoryColumns, namespace);
     case COMPUTE_BACKUP_SCHEDULE.kind:

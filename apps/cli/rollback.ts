@@ -7,13 +7,16 @@ import { warnAboutGitOps } from '../client/workload/gitops.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
 import { withCluster } from './cluster.ts';
 import { confirmWorlds } from './confirm.ts';
-import { addClusterOptions, addNamespaceOption, addWorkloadOrReleaseArguments, toTargetArgs } from './options.ts';
+import { addClusterOptions, addNamespaceOption, toTargetArgs, WORKLOAD_HELP } from './options.ts';
 import { printWarnings } from './output.ts';
 import { collectClusterContext, type ReleaseRollbackFlags, rollBackRelease } from './release/rollback.ts';
-import { parseWorkloadOrRelease } from './targets.ts';
+import { parseRollbackTarget } from './targets.ts';
+import { addWaitOptions, type WaitFlags } from './worlds/follow.ts';
+import { rollBackWithWorlds } from './worlds/rollback.ts';
 
-interface RollbackFlags extends ReleaseRollbackFlags {
+interface RollbackFlags extends ReleaseRollbackFlags, WaitFlags {
   toRevision?: string;
+  withWorlds?: boolean;
 }
 
 const EXAMPLES = `
@@ -21,11 +24,16 @@ Examples:
   holdfast rollback gd/lobby --reason "lag"        undo the current or most recent rollout
   holdfast rollback gsts/arena --to-revision 2     restore a revision listed by \`holdfast history gsts/arena\`
   holdfast rollback gd/lobby --dry-run             show the change without saving it
+  holdfast rollback gsts/arena --with-worlds       also return its worlds to that revision's last backups
+  holdfast rollback guard/minecraft --with-worlds  return a chart's worlds, and print the \`helm rollback\` to run
   holdfast rollback release/shards --dry-run       list what undoing the current version would restart
   holdfast rollback release/shards --version 2     undo version 2, unless another one has replaced it`;
 
 export function addRollbackCommand(program: Command): void {
-  const command = addWorkloadOrReleaseArguments(program.command('rollback'))
+  const command = program
+    .command('rollback')
+    .argument('<target/name>', `${WORKLOAD_HELP}, release/<name>, or with --with-worlds playerguard/<name>`)
+    .argument('[name]', 'its name, if the first argument is only a kind')
     .description(
       'Restores the pod template and the configuration of an earlier revision in a workload, or in all members of a Release.',
     )
@@ -33,6 +41,7 @@ export function addRollbackCommand(program: Command): void {
       '--to-revision <n>',
       'revision to restore, by number or name (default: the stable revision during a rollout, otherwise the one that was stable before it)',
     )
+    .option('--with-worlds', "also restore each world's last backup of that revision; needs backupOnStop")
     .option('--version <version>', 'for a Release: the version to undo; refused if another one has replaced it')
     .option(
       '--cluster-context <cluster=context>',
@@ -46,25 +55,35 @@ export function addRollbackCommand(program: Command): void {
     )
     .option('--gitops-suspended', 'for a Release: also edit objects of Flux or Argo CD, whose sync you have suspended')
     .option('--reason <text>', 'reason to record with the rollback')
-    .option('-y, --yes', 'do not ask before an older version starts on a world')
+    .option('-y, --yes', 'do not ask before an older version starts on a world, or a world is restored')
     .option('--dry-run', 'validate the change with a server-side dry run and print it, without saving it')
     .addHelpText('after', EXAMPLES);
-  addClusterOptions(addNamespaceOption(command)).action(
+  addClusterOptions(addNamespaceOption(addWaitOptions(command, 'with --with-worlds: '))).action(
     (kind: string, name: string | undefined, flags: RollbackFlags) => rollback(toTargetArgs(kind, name), flags),
   );
 }
 
+const invalid = (message: string): Error => new UserFacingError(message, { exitCode: 2 });
+
 async function rollback(args: string[], { toRevision, dryRun = false, ...flags }: RollbackFlags): Promise<void> {
-  const { kind, name } = parseWorkloadOrRelease(args);
+  const { kind, name } = parseRollbackTarget(args);
+  if (flags.withWorlds && (kind === 'Release' || kind === 'Deployment'))
+    throw invalid(
+      `--with-worlds does not apply to a ${kind}: name a gamestatefulset, a gamedeployment or a playerguard`,
+    );
+  if (!flags.withWorlds && (flags.timeout !== undefined || !flags.wait))
+    throw invalid('--timeout and --no-wait need --with-worlds: `holdfast status` follows a rollback');
   if (kind === 'Release') {
-    if (toRevision !== undefined)
-      throw new UserFacingError('--to-revision does not apply to a Release', { exitCode: 2 });
+    if (toRevision !== undefined) throw invalid('--to-revision does not apply to a Release');
     return await rollBackRelease(name, { ...flags, dryRun });
   }
   if ((flags.version ?? flags.clusterContext ?? flags.exclude ?? flags.gitopsSuspended) !== undefined)
-    throw new UserFacingError(
-      '--version, --cluster-context, --exclude and --gitops-suspended apply only to a Release',
-      { exitCode: 2 },
+    throw invalid('--version, --cluster-context, --exclude and --gitops-suspended apply only to a Release');
+  if (flags.withWorlds && kind !== 'Deployment')
+    return await rollBackWithWorlds({ kind, name }, { ...flags, toRevision, dryRun });
+  if (kind === 'PlayerGuard')
+    throw invalid(
+      'A PlayerGuard has no template: add --with-worlds to restore its worlds, or use `helm rollback` or `kubectl rollout undo` for the version alone',
     );
   await withCluster(flags, async (client, namespace) => {
     const { history, target, effects, notes, diff, warnings } = await rollBack(

@@ -1,10 +1,12 @@
 /** Suggests ready-to-paste commands for a paused or aborted rollout, one for each thing that the user can do. */
 
+import { rollbackWithWorldsCommand } from '../../core/pods/world-record.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { isPausedByBackgroundHook } from '../../core/rollout/background-hook.ts';
 import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
 import { targetsFormerStable } from '../../core/rollout/skip-steps.ts';
 import { describeRetry } from '../../core/rollout/view.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import type { RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
@@ -23,13 +25,14 @@ export function renderSuggestions(state: RolloutState, width: number): string {
     boundCommand(name, workload, { revision, step }, ...temporalNamespaceFlags(temporalNamespace));
   const skipsSteps = rollout.from === 'run' && rollout.report.view.skipReason !== undefined;
   const membership = findMembership(workload, rollout);
+  const withWorlds = membership ? undefined : rollbackWithWorldsCommand(workload as GameWorkload);
   if (isAborted(workload.status)) {
     const title = `If it was not at fault, to start again${skipsSteps ? '' : ' at step 0'}:`;
     if (targetsFormerStable(workload.status)) return suggest('To go on with the rollback:', holdfast('retry'));
     // A member goes back with its Release.
     const revert = membership
       ? ''
-      : ` Without GitOps, this reverts it:\n${wrapCommand(holdfastCommand('rollback', workload), width)}`;
+      : ` Without GitOps, this reverts it:\n${wrapCommand(withWorlds ?? holdfastCommand('rollback', workload), width)}`;
     return `To go on, fix or revert the template.${revert}\n${suggest(title, holdfast('retry'))}`;
   }
   if (membership?.waiting) {
@@ -46,6 +49,7 @@ export function renderSuggestions(state: RolloutState, width: number): string {
     return [
       'To go on, apply a fixed version.',
       suggest('If it was not at fault, to start again:', holdfast('retry')),
+      ...(withWorlds ? [suggest('To return the old version with its worlds:', withWorlds)] : []),
       suggest('To start the old version on those worlds:', holdfast('abort')),
     ].join('\n');
   if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', holdfast('resume'));

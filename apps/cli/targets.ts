@@ -120,6 +120,15 @@ export function parseWorkloadOrRelease(args: readonly string[]): { kind: Workloa
   return { kind, name: requireName(kind, name) };
 }
 
+/** `holdfast rollback` also returns the worlds of a guard. */
+export function parseRollbackTarget(args: readonly string[]): {
+  kind: WorkloadKind | 'Release' | 'PlayerGuard';
+  name: string;
+} {
+  const { kind, name } = parseTarget(args);
+  return kind === PLAYER_GUARD.kind ? { kind, name: requireName(kind, name) } : parseWorkloadOrRelease(args);
+}
+
 /** `holdfast status` also follows backups, repositories and schedules. */
 export function parseStatusTarget(args: readonly string[]): {
   kind: WorkloadKind | 'Release' | BackupKind;

@@ -75,6 +75,11 @@ export function nameWorlds(
   return truncateList(names, MAX_NAMED, String, names.length + (sorted.length - pods.length) * ownCount);
 }
 
+/** Undefined unless the workload has `backupOnStop`. */
+export const rollbackWithWorldsCommand = ({ kind, metadata, spec }: GameWorkload): string | undefined =>
+  spec.backupOnStop &&
+  `holdfast rollback ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace} --with-worlds`;
+
 /** The warning for whoever aborts or rolls back. `revision` is not the template's. Undefined if no world would go back. */
 export function warnAboutReturn(
   workload: GameWorkload,
@@ -87,7 +92,8 @@ export function warnAboutReturn(
     ...(revision === workload.status?.currentRevision ? [] : listPlaces(workload)),
   ].filter((place) => record.get(place)?.revision !== revision && !heldOrdinalsOf(workload).includes(place));
   const names = nameWorlds(workload, places);
-  return names
-    ? `This starts ${revision} on ${names}. It may not read what a newer version has written there.`
-    : undefined;
+  if (!names) return undefined;
+  const warning = `This starts ${revision} on ${names}. It may not read what a newer version has written there.`;
+  const command = rollbackWithWorldsCommand(workload);
+  return command ? `${warning} To restore its backups too, use \`${command} --to-revision ${revision}\`.` : warning;
 }

@@ -109,5 +109,5 @@ export const formatAbortHint = (retry: string): string =>
 /** The single-use value of the resume annotation for this revision and step. */
 export const resumeToken = (revision: string, step: number): string => `${revision}/${step}`;
 
-export const formatWorldsHint = (retry: string, abort: string): string =>
-  `apply a fixed version, start again with ${retry}, or go back all the same with ${abort}`;
+export const formatWorldsHint = (retry: string, abort: string, rollback?: string): string =>
+  `apply a fixed version, start again with ${retry}, ${rollback ? `return the worlds too with \`${rollback}\`, ` : ''}or go back all the same with ${abort}`;

@@ -73,7 +73,7 @@ async function listValues(option: Option | undefined, lookup: Lookup): Promise<s
 
 async function listArguments({ command, args }: ParsedLine, current: string, lookup: Lookup): Promise<string[]> {
   const [first, second] = command.registeredArguments;
-  if (command.parent?.name() === 'vm') {
+  if (command.parent?.name() === 'vm' || first?.name() === 'backup') {
     const kind = first?.name() === 'backup' ? 'ComputeNodeBackup' : 'ComputeNode';
     return first !== undefined && args.length === 0 ? await lookup({ of: 'objects', kind }) : [];
   }

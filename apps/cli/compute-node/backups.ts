@@ -1,6 +1,7 @@
-/** `holdfast vm restore` and `holdfast vm forget`. */
+/** `holdfast vm restore`, and `holdfast forget`, which is also `holdfast vm forget`. */
 import { type Command, Option } from 'commander';
 import { UserFacingError } from '../../../core/errors.ts';
+import { subjectOf } from '../../../core/restic/record.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { DNS_NAME_PATTERN } from '../../../crds/api.ts';
 import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
@@ -70,13 +71,17 @@ export function addBackupCommands(parent: Command): void {
     .action((backup: string, flags: RestoreFlags) =>
       (flags.inPlace ? runRestoreInPlace : runRestore)(parseBackupName(backup), flags),
     );
+  addForgetCommand(parent);
+}
+
+export function addForgetCommand(parent: Command): void {
   const forget = parent
     .command('forget')
     .description('Removes a backup and its data from its repository. This cannot be undone.')
     .argument('<backup>', BACKUP_ARGUMENT);
   addTimeoutOption(forget, `${TIMEOUT_SECONDS}s`).option('--no-wait', 'exit as soon as the request is stored');
   addClusterOptions(addNamespaceOption(forget))
-    .addHelpText('after', '\nExamples:\n  holdfast vm forget db-monday')
+    .addHelpText('after', `\nExamples:\n  holdfast ${parent.parent ? 'vm ' : ''}forget db-monday`)
     .action((backup: string, flags: WaitFlags) => runForget(parseBackupName(backup), flags));
 }
 
@@ -84,7 +89,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-function readName(flag: string, text: string | undefined): string | undefined {
+export function readName(flag: string, text: string | undefined): string | undefined {
   if (text === undefined || new RegExp(DNS_NAME_PATTERN).test(text)) return text;
   throw new UserFacingError(`${flag} is "${text}": must be a lower case DNS name`, { exitCode: 2 });
 }
@@ -122,10 +127,13 @@ async function runRestoreInPlace(backup: string, flags: RestoreFlags): Promise<v
   });
 }
 
-const describeBackup = (name: string, { vm, takenAt }: BackupSnapshotStatus): string =>
-  printable(
-    `computenodebackup/${name} has the VM ${vm?.namespace}/${vm?.name} (UUID ${vm?.uuid}) as of ${formatInstant(takenAt)}, ${formatTimeSince(takenAt, Date.now())} ago.`,
+function describeBackup(name: string, snapshot: BackupSnapshotStatus): string {
+  const { vm, takenAt } = snapshot;
+  const subject = subjectOf(snapshot);
+  return printable(
+    `computenodebackup/${name} has the ${vm ? 'VM' : 'claim'} ${subject.namespace}/${subject.name} (UUID ${subject.uuid}) as of ${formatInstant(takenAt)}, ${formatTimeSince(takenAt, Date.now())} ago.`,
   );
+}
 
 function describePlan(backup: string, { snapshot, isCopy }: RestorePlan): string {
   const note = 'The copy gets a new UUID and MAC address, and no podLabels or fixed address.\n';

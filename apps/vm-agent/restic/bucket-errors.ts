@@ -64,8 +64,5 @@ export function bucketFull(errors: string): VmError {
   const advice = errors.includes('Save(<lock/')
     ? 'The bucket is too full even for the lock that restic needs to remove data. Raise its quota a little, and then'
     : 'The bucket is full. Raise its quota, or';
-  return new VmError(
-    BUCKET_FULL,
-    `${advice} free space with holdfast vm forget or a lower keep in a schedule: ${errors}`,
-  );
+  return new VmError(BUCKET_FULL, `${advice} free space with holdfast forget or a lower keep in a schedule: ${errors}`);
 }

@@ -129,7 +129,7 @@ async function pruneUnlessDamaged(restic: Restic, damaged: string[]): Promise<vo
   if (damaged.length > 0)
     throw new VmError(
       'PruneFailed',
-      `restic frees no space while snapshots are damaged: ${truncateList(damaged, 5, shortId)}. Remove their backups with holdfast vm forget`,
+      `restic frees no space while snapshots are damaged: ${truncateList(damaged, 5, shortId)}. Remove their backups with holdfast forget`,
     );
   await prune(restic);
 }

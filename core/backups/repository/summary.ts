@@ -40,7 +40,7 @@ const describeFailure = ({ kind, reason, message }: TaskFailure): Cause => ({
 
 const describeDamage = (ids: string[]): Cause => ({
   reason: DAMAGED,
-  message: `These snapshots are damaged, and cannot be restored: ${truncateList(ids, 10)}. Back up their VMs or claims again, and remove the damaged backups with holdfast vm forget`,
+  message: `These snapshots are damaged, and cannot be restored: ${truncateList(ids, 10)}. Back up their VMs or claims again, and remove the damaged backups with holdfast forget`,
 });
 
 const describeUnreadable = (ids: string[]): Cause => ({

@@ -38,6 +38,9 @@ type Observed = WorldObservation & { site: Site };
 const MAX_RESTARTS = 3;
 /** How long a locked world waits for a step that fails. A new lock takes a moment to reach each API server. */
 const REFUSED_MS = 10_000;
+/** `holdfast restore` creates a missing claim only after its lock. */
+const NEW_CLAIM_MS = 60_000;
+const SHORT_WAITS = new Set(['WaitingForServer', 'WaitingForClaim', 'ClaimInUse']);
 /** A drain or a lost node has ended the pod. */
 const INTERRUPTIONS = new Set(['PodLost', 'Interrupted', 'NodeUnreachable']);
 
@@ -94,7 +97,7 @@ function giveUp(backup: Backup, cause: Cause): BackupStatus {
 function wait(backup: Backup, cause: Cause | undefined, options: BackupPlanOptions): BackupStatus {
   const status = { ...backup.status, ...ENDED, blockedSince: backup.status.blockedSince };
   if (cause === undefined) return status;
-  const endsByItself = isWaitingForTurn(cause) || cause.reason === 'WaitingForServer' || cause.reason === 'ClaimInUse';
+  const endsByItself = isWaitingForTurn(cause) || SHORT_WAITS.has(cause.reason);
   if (needsLock(backup) && !endsByItself) return giveUp(backup, cause);
   if (!isOpen(backup)) return { ...status, restore: { ...status.restore, phase: 'Pending', ...cause } };
   return needsLock(backup)
@@ -107,6 +110,13 @@ function begin(initial: Backup, observation: Observed, options: BackupPlanOption
   const backup = { ...initial, status: noteServer(initial, site) };
   const { metadata, spec, status } = backup;
   const problem = findClaimProblem(backup, site) ?? findSuccessor(backup, site);
+  const ageMs = options.nowMs - Date.parse(metadata.creationTimestamp ?? '');
+  if (spec.restore && site.claim === undefined && ageMs < NEW_CLAIM_MS)
+    return wait(
+      backup,
+      { reason: 'WaitingForClaim', message: `Waiting for the claim ${spec.claim} to be created` },
+      options,
+    );
   if (problem !== undefined)
     return problem.reason === 'ClaimInUse' ? giveUp(backup, problem) : wait(backup, problem, options);
   const halfRestore = findHalfRestore(observation);

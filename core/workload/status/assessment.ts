@@ -9,6 +9,7 @@ import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
+import { rollbackWithWorldsCommand } from '../../pods/world-record.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, formatWorldsHint, temporalNamespaceFlags } from '../../rollout/command-text.ts';
@@ -211,7 +212,7 @@ function describeWorldsPause({ planInput: input, plan }: StatusInput, view: Roll
   const summary = describeWithheldAbort(input.stableRevision, names, view.abortedBecause);
   return {
     reason: 'PausedForWorlds',
-    message: `${summary}; ${formatWorldsHint(hint('retry'), hint('abort'))}`,
+    message: `${summary}; ${formatWorldsHint(hint('retry'), hint('abort'), rollbackWithWorldsCommand(input.workload))}`,
     wait: { summary },
   };
 }

@@ -67,7 +67,7 @@ describeWith(RESTIC_PREREQUISITES, 'a full bucket', () => {
     const files = await newFiles();
     expect(await repository.tryBackup(files)).toMatchObject({
       reason: 'BucketFull',
-      message: expect.stringMatching(/^The bucket is full.*holdfast vm forget.*Bucket quota exceeded/),
+      message: expect.stringMatching(/^The bucket is full.*holdfast forget.*Bucket quota exceeded/),
     });
     expect(repository.objects('locks')).toEqual([]);
     succeeded(await repository.restore(known[0]!, createDirectories()));
