@@ -183,7 +183,7 @@ export interface PersistentVolume extends KubernetesObject {
   spec?: {
     nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } };
     persistentVolumeReclaimPolicy?: 'Retain' | 'Delete' | 'Recycle';
-    claimRef?: { namespace?: string; name?: string };
+    claimRef?: { namespace?: string; name?: string; uid?: string };
   };
   status?: { phase?: string };
 }

@@ -27,7 +27,7 @@ async function readVolume(
   return volumesByClaim.get(claim);
 }
 
-/** One sentence for each of the nodes on which some of these worlds stay. @throws ApiError */
+/** A notice for each of the nodes on which some of these worlds stay. @throws ApiError */
 export async function readStaying(reader: Reader, worlds: readonly World[], nodes: readonly Node[]): Promise<string[]> {
   const volumes = new Map<string, PersistentVolume | undefined>();
   for (const { kind, name } of worlds)

@@ -77,6 +77,10 @@ const BACKUPS: readonly CommandModule[] = [
     load: async () => (await import('./worlds/restore.ts')).addRestoreCommand,
   },
   {
+    summaries: { move: 'Move the worlds on local volumes off a node' },
+    load: async () => (await import('./worlds/move.ts')).addMoveCommand,
+  },
+  {
     summaries: { unlock: 'Let pods start on a volume that a backup has locked' },
     load: async () => (await import('./worlds/unlock.ts')).addUnlockCommand,
   },

@@ -16,22 +16,25 @@ export function listPlacedWorlds(specs: readonly PodSpec[], nodes: readonly Node
 
 type VolumeOfClaim = (name: string) => PersistentVolume | undefined;
 
-function staysOn(world: World, volumeOfClaim: VolumeOfClaim, node: Node): boolean {
-  if (world.kind === 'directory') return world.node === node.metadata.name;
-  const volume = world.kind === 'claim' ? volumeOfClaim(world.name) : undefined;
+export function isLocalTo(volume: PersistentVolume | undefined, node: Node): boolean {
   const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return terms.length > 0 && terms.every((term) => isOnlyNode(term, node));
 }
+
+export const staysOn = (world: World, volumeOfClaim: VolumeOfClaim, node: Node): boolean =>
+  world.kind === 'claim' ? isLocalTo(volumeOfClaim(world.name), node) : world.node === node.metadata.name;
 
 const MAX_NAMED_WORLDS = 10;
 
 function describeNode(worlds: readonly World[], node: Node): string {
   const names = [...new Set(worlds.map(worldKey))].sort();
   const [stay, them] = names.length === 1 ? ['stays', 'it'] : ['stay', 'them'];
-  return `The ${truncateList(names, MAX_NAMED_WORLDS)} ${stay} on node ${node.metadata.name}, and deleting the node loses ${them}.`;
+  const { name } = node.metadata;
+  const fix = worlds.some(({ kind }) => kind === 'claim') ? ` \`holdfast move --node ${name}\` moves claims.` : '';
+  return `The ${truncateList(names, MAX_NAMED_WORLDS)} ${stay} on node ${name}, and deleting the node loses ${them}.${fix}`;
 }
 
-/** One sentence for each of the nodes on which some of these worlds stay. */
+/** A notice for each of the nodes on which some of these worlds stay. */
 export const describeStaying = (
   worlds: readonly World[],
   volumeOfClaim: VolumeOfClaim,

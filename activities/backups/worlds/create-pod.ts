@@ -3,7 +3,7 @@ import { type Creator, draftPods } from '../../../core/admission/start-wait.ts';
 import type { Site, WorldObservation } from '../../../core/backups/worlds/observation.ts';
 import { describeWorldPod } from '../../../core/backups/worlds/pod.ts';
 import { isServer, readUser, writesToClaim } from '../../../core/backups/worlds/servers.ts';
-import { isOnlyNode } from '../../../core/pods/node-pins.ts';
+import { isLocalTo } from '../../../core/pods/local-worlds.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
 import { type Backup, isOpen } from '../../../core/restic/backup.ts';
 import { type ResticPodInput, renderResticPod } from '../../../core/restic/pod.ts';
@@ -62,15 +62,11 @@ export async function describePod(
 async function findNode({ client, stores }: BackupPorts, { claim, writers }: Site): Promise<string | undefined> {
   const name = claim?.spec?.volumeName;
   const volume = name ? await findObject(client, persistentVolumes, { name }).catch(unlessForbidden) : undefined;
-  const terms = volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return stores.nodes
     .list()
     .filter(isNodeReady)
-    .find(
-      (node) =>
-        writers.some(({ spec }) => spec.nodeName === node.metadata.name) ||
-        (terms.length > 0 && terms.every((term) => isOnlyNode(term, node))),
-    )?.metadata.name;
+    .find((node) => writers.some(({ spec }) => spec.nodeName === node.metadata.name) || isLocalTo(volume, node))
+    ?.metadata.name;
 }
 
 /** An installation for a list of namespaces may not read volumes. */

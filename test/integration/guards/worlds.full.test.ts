@@ -225,14 +225,15 @@ test('a drain, the status and the doctor name the worlds that stay on the node',
   setPlayers(guarded, 1);
 
   const stays = (world: string) => `The ${world} stays on node ${NODE}, and deleting the node loses it`;
+  const claimStays = `${stays('claim data-local-0')}. \`holdfast move --node ${NODE}\` moves claims`;
   const drain = await cluster.exec('sh', ['-c', `kubectl drain ${NODE} --pod-selector=app=local 2>&1`]);
-  expect(drain).toContain(`Warning: ${stays('claim data-local-0')}`);
+  expect(drain).toContain(`Warning: ${claimStays}`);
   expect(await evict(guarded.metadata.name)).toContain(stays('directory /srv/world'));
   await poll(async () => (await local.list()).map(({ spec }) => spec.nodeName)).toEqual([undefined]);
-  await poll(() => local.condition('WorldOnDrainedNode')).toMatchObject(naming(stays('claim data-local-0')));
+  await poll(() => local.condition('WorldOnDrainedNode')).toMatchObject(naming(claimStays));
   await poll(() => directory.condition('WorldOnDrainedNode')).toMatchObject(naming(stays('directory /srv/world')));
   expect((await runDoctor(installation)).worlds?.split('\n')).toEqual([
-    expect.stringContaining(`warning: gamestatefulset/local -n default: ${stays('claim data-local-0')}`),
+    expect.stringContaining(`warning: gamestatefulset/local -n default: ${claimStays}`),
     expect.stringContaining(`warning: deployment/directory -n default: ${stays('directory /srv/world')}`),
   ]);
   expect(await zonal.condition('WorldOnDrainedNode')).toBeUndefined();
