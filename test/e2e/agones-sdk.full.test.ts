@@ -35,7 +35,7 @@ import { type ChartFixture, RELEASE, SYSTEM } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { claim, waitForOffers, waitForRemoval } from './fleet.ts';
 import { useGames } from './games/fixture.ts';
-import { HOLDFAST } from './images.ts';
+import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 
 const [V1, V2] = [SKIRMISH_IMAGE.name, 'example/skirmish:2'];
 const REMATCHES = 11;

@@ -8,7 +8,7 @@ import type { Log } from '../../tools/devstack/build.ts';
 import { buildShop } from '../../tools/devstack/gateway/shop.ts';
 import { pushImage } from '../../tools/devstack/images/build.ts';
 import { buildCachedImage, type CachedImage, publishCachedImages } from '../../tools/devstack/images/cached.ts';
-import { holdfastImage } from '../../tools/devstack/images/holdfast.ts';
+import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 import { temporalImage, temporalProxyImage, temporalServerImage } from '../../tools/devstack/images/temporal.ts';
 import { missingPrerequisites } from '../../tools/devstack/prerequisites.ts';
 import { CACHED_BUSYBOX } from '../../tools/devstack/real-nodes/busybox.ts';
@@ -17,16 +17,6 @@ import { CACHED_VM_IMAGES, VM_IMAGES } from '../../tools/devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import { ROOT } from '../support/commands.ts';
 
-export const HOLDFAST: CachedImage = {
-  name: 'devstack/holdfast:1',
-  definition: holdfastImage,
-  sources: [
-    '{activities,apps,core,crds,deploy,kubernetes,workers,workflows}/**',
-    'tools/compile.ts',
-    'tools/devstack/binaries.ts',
-    '{package,tsconfig}*.json',
-  ],
-};
 const TEMPORAL: CachedImage = {
   name: 'devstack/temporal:1',
   definition: temporalImage,

@@ -14,7 +14,8 @@ import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { createStandIns, DOCKER_STAND_IN } from '../support/stand-ins.ts';
 import { RELEASE, SYSTEM } from './chart.ts';
-import { HOLDFAST, publishChartImages, publishTrialTemporal } from './images.ts';
+import { publishChartImages, publishTrialTemporal } from './images.ts';
+import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 
 const readYaml = (path: string) => parse(readFileSync(join(ROOT, path), 'utf8'));
 

@@ -1,4 +1,5 @@
 /** npm run demo: runs one of `DEMOS` on a devstack. */
+import { runWorldDemo, withBackupOperator } from './world.ts';
 import { parseArgs } from 'node:util';
 import { chosenKubernetesVersion } from '../binaries.ts';
 import { findDownloadedPrograms } from '../downloads/sources.mjs';
@@ -18,7 +19,7 @@ import { runReleaseDemo } from './release/scenario.ts';
 import { runTrafficDemo, withShopOperator } from './traffic.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | game | vm | migration | recovery] [options]
+const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | game | world | vm | migration | recovery] [options]
 
 Starts a real API server, Temporal and Holdfast, and gives four simulated game servers a new image. The canary pauses until
 you resume it, and the server that has a player waits for that player. It needs only Node, on Linux or macOS.
@@ -41,6 +42,9 @@ counts the matches that were cut off. That needs root and some packages, which i
 With "game", four of Debian's DDNet servers get a new image on a real node while a client plays. The empty ones go first, and
 the last one follows when you make the player leave. It ends with the rollout's audit. That has the same needs, and downloads
 the game with apt.
+
+With "world", a version converts a game's world, and a rollback returns the version and the world from a local S3 server. That
+has the same needs, and builds Holdfast's image.
 
 With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
 back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
@@ -84,6 +88,7 @@ const DEMOS = new Map<string, Demo>([
   ['release', { start: withOperator, run: runReleaseDemo }],
   ['fleet', { start: withArenaOperator, run: runFleetDemo }],
   ['game', { start: withDdnetOperator, run: runGameDemo }],
+  ['world', { start: withBackupOperator, run: runWorldDemo }],
   ['vm', { start: withVmOperator, run: runVmDemo }],
   ['migration', { start: withTwoNodes, run: runMigrationDemo }],
   ['recovery', { start: withTwoNodes, run: runRecoveryDemo }],
@@ -102,7 +107,7 @@ async function main(): Promise<void> {
   const demo = values.cluster ? { start: withoutNodes, run: runEmptyCluster } : DEMOS.get(name);
   if (demo === undefined)
     throw new Error(
-      `there is no demo "${name}": use "deployment", "traffic", "release", "fleet", "game", "vm", "migration", "recovery", or no name for the rollout demo`,
+      `there is no demo "${name}": use "deployment", "traffic", "release", "fleet", "game", "world", "vm", "migration", "recovery", or no name for the rollout demo`,
     );
   const signal = abortOnInterrupt();
   await demo.start({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {

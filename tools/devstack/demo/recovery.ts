@@ -1,4 +1,5 @@
 /** The recovery demo: a guest writes, is backed up to an S3 server, loses its node, and comes back on another. */
+import { createRepository } from './repository.ts';
 import { join } from 'node:path';
 import { OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
 import { type S3Server, startS3 } from '../s3.ts';
@@ -20,15 +21,6 @@ export async function runRecoveryDemo({ stack }: DemoOperator, isUnattended: boo
     await s3.stop();
   }
   if (!isUnattended) printNextStep(stack, 'Open its console', 'console');
-}
-
-async function createRepository(stack: Devstack, s3: S3Server): Promise<void> {
-  const urlOf = await s3.expose(stack);
-  await stack.api('POST', '/api/v1/namespaces/default/secrets', secretManifest(s3));
-  console.log(
-    `\nAn S3 server runs outside the cluster. The Secret ${REPOSITORY} has its keys, and a password for restic.`,
-  );
-  await applyAndWait(stack, 'computebackuprepository', REPOSITORY, repositoryManifest(urlOf(BUCKET_PATH)));
 }
 
 async function loseAndRecover(stack: Devstack): Promise<void> {

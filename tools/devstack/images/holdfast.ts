@@ -1,4 +1,5 @@
 /** The controller's image: Node, restic and the npm package, without a shell. The Dockerfile has the same settings. */
+import type { CachedImage } from './cached.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { ARCHITECTURES } from './architecture.ts';
 import type { ImageDefinition } from './build.ts';
@@ -21,4 +22,16 @@ export const holdfastImage: ImageDefinition = {
   // See apps/cli/main.ts. Some Node versions start the pool before that file runs.
   env: { UV_THREADPOOL_SIZE: '64', ...MEMORY_ENV },
   labels: { 'org.opencontainers.image.title': 'holdfast', 'org.opencontainers.image.version': readVersion() },
+};
+
+/** As tests and demos publish it. */
+export const HOLDFAST: CachedImage = {
+  name: 'devstack/holdfast:1',
+  definition: holdfastImage,
+  sources: [
+    '{activities,apps,core,crds,deploy,kubernetes,workers,workflows}/**',
+    'tools/compile.ts',
+    'tools/devstack/binaries.ts',
+    '{package,tsconfig}*.json',
+  ],
 };
