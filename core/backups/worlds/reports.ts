@@ -11,7 +11,8 @@ import { HOOK_FAILING } from './plan.ts';
 type WorldEvent = Cause & { type: 'Normal' | 'Warning'; action?: string };
 
 export function listWorldEvents(stored: ComputeNodeBackup, status: BackupStatus): WorldEvent[] {
-  const events: WorldEvent[] = listBackupEvents(stored, status);
+  // Every stop has two backups, so their ordinary progress is left out.
+  const events: WorldEvent[] = listBackupEvents(stored, status).filter(({ action }) => action ?? status.blockedSince);
   const { phase, reason = 'RestoreFailed', message = '' } = status.restore ?? {};
   if (phase === 'Completed' && stored.status?.restore?.phase !== phase) {
     const text = `The claim ${stored.spec.claim} has the files of backup ${stored.spec.restore?.backup}`;

@@ -39,6 +39,13 @@ function toBlocker(lock: ComputeNodeBackup, pod: string): Blocker {
   return { reason, message, pod };
 }
 
+/** An update must not delete a server that would only come back with its own revision. A full lock ends by itself. */
+export function findLockBlocker(input: Input, pod: string, revision: string): Blocker | undefined {
+  if (!input.locks?.length) return undefined;
+  const lock = listLocksFor(input, pod, revision).find((each) => lockOf(each) !== 'all' && refuses(each, revision));
+  return lock && toBlocker(lock, pod);
+}
+
 /** Puts a blocker in the place of each create that a lock refuses, and explains the pods that stay for their backup. */
 export function waitForLocks(input: Input, plan: PartialPlan): PartialPlan {
   if (!input.locks?.length) return plan;

@@ -1,5 +1,6 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
+import { findLockBlocker } from './claim-locks.ts';
 import type { HookCause } from '../../../crds/hook-cause.ts';
 import { fleetOf } from '../../claims/claim.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
@@ -165,9 +166,10 @@ export const buildRecreation = (view: PodView, reason: string, permit: StopPermi
 });
 
 function recreate(snapshot: PlanSnapshot, view: PodView, hookCause?: HookCause): PodDecision {
-  const blocker = findVolumeBlocker(snapshot.input, view.name, snapshot.target);
+  const { input, target } = snapshot;
+  const blocker = findVolumeBlocker(input, view.name, target) ?? findLockBlocker(input, view.name, target);
   if (blocker !== undefined) return { blocker };
-  const hold = findBackupHold(view.pod, snapshot.input.workload.spec.backupOnStop);
+  const hold = findBackupHold(view.pod, input.workload.spec.backupOnStop);
   if (hold !== undefined) return { blocker: { ...hold, pod: view.name } };
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
   const reason = `${view.revision} becomes ${snapshot.target}`;
