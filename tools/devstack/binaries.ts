@@ -42,12 +42,11 @@ export const BINARY_NAMES = [
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
 export type BinarySource =
-  /** `platform` is conda's name of another machine's. */
-  | { kind: 'conda'; spec: string; platform?: string }
+  | { kind: 'conda'; spec: string }
   /** For a program that needs the libraries and data files of its environment. */
   | { kind: 'conda-environment'; spec: string }
   | { kind: 'go-build'; moduleDir: string; package: string; linkerFlags: string; flags?: readonly string[] }
-  | { kind: 'go-install'; package: string; flags?: readonly string[] }
+  | { kind: 'go-install'; package: string; flags?: readonly string[]; otherArchitecture?: string }
   | { kind: 'pypi'; requirement: string }
   | { kind: 'debian'; package: string };
 
@@ -56,6 +55,7 @@ export const TEMPORAL_VERSIONS = { server: '1.31.7', ui: '2.49.1' } as const;
 
 /** A test checks that the Dockerfile names the same. */
 export const RESTIC_VERSION = '0.18.1';
+export const RESTIC_PACKAGE: string = `github.com/restic/restic/cmd/restic@v${RESTIC_VERSION}`;
 
 /** The patch release of each minor version. The newest is built from go.mod; the others come from conda-forge. */
 export const KUBERNETES_RELEASES = {
@@ -137,7 +137,7 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     cosign: conda('cosign=3.0.4'),
     grpcurl: conda('grpcurl=1.9.3'),
     coredns: condaOr('coredns=1.8.4', goInstall('github.com/coredns/coredns@v1.12.1')),
-    restic: condaOr(`restic=${RESTIC_VERSION}`, goInstall(`github.com/restic/restic/cmd/restic@v${RESTIC_VERSION}`)),
+    restic: condaOr(`restic=${RESTIC_VERSION}`, goInstall(RESTIC_PACKAGE)),
     minio: conda('minio-server=2025.01.20.14.49.07'),
     etcd: hasOldEtcd(kubernetes) ? conda(CONDA_PACKAGES.etcd) : fromGoMod('go.etcd.io/etcd/server/v3'),
     kwok: fromGoMod('sigs.k8s.io/kwok/cmd/kwok'),

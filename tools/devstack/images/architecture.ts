@@ -7,6 +7,5 @@ export const HOST_ARCHITECTURE: Architecture = process.arch === 'arm64' ? 'arm64
 
 export const NPM_CPU: Readonly<Record<Architecture, string>> = { amd64: 'x64', arm64: 'arm64' };
 export const GNU_CPU: Readonly<Record<Architecture, string>> = { amd64: 'x86_64', arm64: 'aarch64' };
-export const CONDA_PLATFORM: Readonly<Record<Architecture, string>> = { amd64: 'linux-64', arm64: 'linux-aarch64' };
 
 export const platformOf = (architecture: Architecture): string => `linux/${architecture}`;

@@ -1,9 +1,9 @@
 /** restic for an image, with its licenses and a list of its Go modules. */
 import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTIC_VERSION } from '../binaries.ts';
+import { RESTIC_PACKAGE, RESTIC_VERSION } from '../binaries.ts';
 import { buildBinaries, buildProgram } from '../build.ts';
-import { type Architecture, CONDA_PLATFORM, HOST_ARCHITECTURE } from './architecture.ts';
+import { type Architecture, HOST_ARCHITECTURE } from './architecture.ts';
 import { log } from './build.ts';
 import { licensePath } from './licenses.ts';
 
@@ -24,7 +24,8 @@ export async function addRestic(root: string, architecture: Architecture, signal
 
 async function fetchRestic(architecture: Architecture, signal?: AbortSignal): Promise<string> {
   if (architecture === HOST_ARCHITECTURE) return (await buildBinaries(['restic'], log, { signal })).restic;
-  const source = { kind: 'conda', spec: `restic=${RESTIC_VERSION}`, platform: CONDA_PLATFORM[architecture] } as const;
+  // Mirrors of conda-forge often have only their own architecture.
+  const source = { kind: 'go-install', package: RESTIC_PACKAGE, otherArchitecture: architecture } as const;
   return buildProgram({ name: 'restic', source }, log, { signal });
 }
 
