@@ -68,6 +68,11 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      # For the restic of the arm64 image.
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.27"
+          cache: false
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -16,7 +16,10 @@ if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE
 
 async function main(): Promise<void> {
   // Not a command for people. A game is down while this starts, so it loads nothing of the CLI.
-  if (process.argv[2] === 'restic-task') return (await import('../vm-agent/restic/main.ts')).runResticPod();
+  if (process.argv[2] === 'restic-task') {
+    const { worldTasks } = await import('../restic/worlds/tasks.ts');
+    return (await import('../restic/main.ts')).runResticPod(worldTasks);
+  }
   if (process.argv[2] !== 'controller') (await import('./compile-cache.ts')).useCompileCache();
   await (await import('./command.ts')).runCommand(process.argv);
 }

@@ -1,9 +1,9 @@
 /** The sidecar of a VM's pod. The guest does not depend on this process, which can be killed or replaced at any time. */
 import type { VmDirectories } from '../../core/compute-node/pod/layout.ts';
 import type { NodeReport, PowerStatus } from '../../core/compute-node/protocol.ts';
-import { BackgroundWriter } from './background-writer.ts';
+import { BackgroundWriter } from '../agent-common/background-writer.ts';
+import { log } from '../agent-common/log.ts';
 import { isAgentReplaced } from './inputs.ts';
-import { log } from './log.ts';
 import { Reconciler } from './reconciler.ts';
 import { YIELD_PATH } from './transfer/presence.ts';
 

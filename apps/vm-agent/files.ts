@@ -2,7 +2,7 @@
 import { closeSync, constants, openSync, readFileSync, renameSync, writeFileSync, writeSync } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { hasCode } from './failure.ts';
+import { hasCode } from '../agent-common/failure.ts';
 
 /**
  * Opens a file in a directory that qemu can write, or returns undefined if there is none. Links are refused, because

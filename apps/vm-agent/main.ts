@@ -2,7 +2,7 @@
 import { POWER_STATUS_ANNOTATION } from '../../core/compute-node/names.ts';
 import { POD_DIRECTORIES } from '../../core/compute-node/pod/layout.ts';
 import { AGENT_PORT } from '../../core/compute-node/pod-network.ts';
-import { messageOf } from './failure.ts';
+import { messageOf } from '../agent-common/failure.ts';
 
 const USAGE =
   'Usage: vm-agent run kvm|tcg | prepare | console | console-log | vnc | restic-task | node|prepare-check --accelerator kvm|tcg';
@@ -10,7 +10,7 @@ const USAGE =
 async function run([accelerator]: string[]): Promise<void> {
   if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error(USAGE);
   const { runAgent } = await import('./agent.ts');
-  const { annotateOwnPod } = await import('./own-pod.ts');
+  const { annotateOwnPod } = await import('../agent-common/own-pod.ts');
   await runAgent({
     directories: POD_DIRECTORIES,
     accelerator,
@@ -35,7 +35,7 @@ async function main([command, ...args]: string[]): Promise<void> {
     case 'vnc':
       return (await import('./vnc.ts')).attachVnc(POD_DIRECTORIES.run, process.stdin, process.stdout);
     case 'restic-task':
-      return (await import('./restic/main.ts')).runResticPod();
+      return (await import('../restic/main.ts')).runResticPod((await import('./restic/tasks.ts')).vmTasks());
     case 'node':
       return (await import('./node/main.ts')).runNodeAgent(args);
     case 'prepare-check':

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { PowerStatus } from '../../core/compute-node/protocol.ts';
 import { FreezeWatch } from './guest-agent/freeze-watch.ts';
-import { findUnsafeMemory, hasUnwatchedStart, isOwnWithoutTag, withFreezeRecord } from './old-formats.ts';
+import { findUnsafeMemory, hasUnwatchedStart, withFreezeRecord } from './old-formats.ts';
 import { Launcher } from './qemu/launcher.ts';
 
 function directoryWith(files: Record<string, string>): string {
@@ -55,15 +55,4 @@ test('a guest that an agent of 0.7.0 has left frozen stays stuck, and is not fro
     async () => 0,
   );
   expect([watch.isStuck, watch.forbid()?.freezeReason]).toEqual([true, 'Suspended']);
-});
-
-test("a snapshot of 0.4.0 is this cluster's only if the controller knows it as such", () => {
-  const id = '3f'.repeat(32);
-  const known = new Set([id]);
-  const results = [
-    isOwnWithoutTag(id, known, []),
-    isOwnWithoutTag(id, new Set(), []),
-    isOwnWithoutTag(id, known, ['3f3f3f3f']),
-  ];
-  expect(results).toEqual([true, false, false]);
 });

@@ -13,9 +13,9 @@ import { GUEST_FROZEN } from '../../core/compute-node/guest-faults.ts';
 import type { PowerStatus } from '../../core/compute-node/protocol.ts';
 import { DISK_DAMAGED } from '../../core/compute-node/transfer.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import { inspectImage } from './disk/inspect.ts';
 import { findRootDisk } from './disk/root-disk.ts';
-import { VmError } from './failure.ts';
 import type { Boot } from './power/types.ts';
 
 /** Launchers before 0.6 allow core dumps, which take the pod's memory. The node's `core_pattern` names them. */
@@ -49,18 +49,14 @@ export function withFreezeRecord(status: PowerStatus | undefined): PowerStatus |
   return { ...status, lastFreeze: { startedAt, bootCount: status.bootCount, state: 'stuck' } };
 }
 
-/** A snapshot of 0.4.0 has no cluster tag. It is this cluster's once the controller has read its record, and says so. */
-export const isOwnWithoutTag = (id: string, known: ReadonlySet<string>, foreignShortIds: readonly string[]): boolean =>
-  known.has(id) && !foreignShortIds.some((shortId) => id.startsWith(shortId));
-
 /** A backup in a claim from before 0.5 has no checksum, so only its structure can be checked. A raw disk has none. */
 export async function checkWithoutChecksum(directory: string, signal: AbortSignal): Promise<void> {
   const disk = findRootDisk(directory);
   if (disk?.format !== 'qcow2') return;
-  const damaged = new VmError(DISK_DAMAGED, 'The qcow2 file is truncated or damaged. See qemu-img check');
+  const damaged = new AgentError(DISK_DAMAGED, 'The qcow2 file is truncated or damaged. See qemu-img check');
   // qemu-img opens the files that a header names.
   await inspectImage(disk.path, 'The backup').catch((error: unknown) => {
-    throw error instanceof VmError ? damaged : error;
+    throw error instanceof AgentError ? damaged : error;
   });
   const args = ['check', '--force-share', '-q', '-f', 'qcow2', disk.path];
   const [code, cause] = await once(spawn('qemu-img', args, { signal, stdio: 'ignore' }), 'close');

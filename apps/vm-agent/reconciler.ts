@@ -6,13 +6,13 @@ import { isGuestFault } from '../../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import { usesTap } from '../../core/compute-node/pod-network.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
+import { AgentError, causeOf, messageOf } from '../agent-common/failure.ts';
+import { log } from '../agent-common/log.ts';
 import { IsoWatch } from './disk/iso-watch.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
-import { causeOf, messageOf, VmError } from './failure.ts';
 import { type FreezeMemory, settleFreeze } from './guest-agent/freeze-watch.ts';
 import { cannotReceive } from './health/faults.ts';
 import { readDefinition, readRequest } from './inputs.ts';
-import { log } from './log.ts';
 import { hasProbeRules } from './network/probe-rules.ts';
 import { removeCoreDumps, withFreezeRecord } from './old-formats.ts';
 import { decide, wantsCdFirst } from './power/decide.ts';
@@ -73,7 +73,8 @@ export class Reconciler {
     this.#definition = readDefinition(podInfo) ?? this.#definition;
     this.#request = readRequest(podInfo) ?? this.#request;
     try {
-      if (!this.#definition) throw new VmError('InvalidDefinition', "The pod's VM definition is absent or malformed");
+      if (!this.#definition)
+        throw new AgentError('InvalidDefinition', "The pod's VM definition is absent or malformed");
       this.#power ??= await this.#restore(this.#definition);
       await this.#store.saveOwner(this.#definition);
       this.#machine.cdrom.fetch(this.#definition, this.#request, this.#power.boot === undefined);

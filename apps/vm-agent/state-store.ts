@@ -5,9 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VmDirectories } from '../../core/compute-node/pod/layout.ts';
 import type { PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
-import { BackgroundWriter } from './background-writer.ts';
+import { BackgroundWriter } from '../agent-common/background-writer.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import { describeOwner, writeOwnerFile } from './disk/owner-file.ts';
-import { VmError } from './failure.ts';
 import { readShared, renameDurably, writeAtomically } from './files.ts';
 import { INITIAL_STATE, type PowerState } from './power/types.ts';
 
@@ -42,11 +42,11 @@ export class StateStore {
     this.#ownerWriter = new BackgroundWriter('owner file', (owner) => writeOwnerFile(directories, owner));
   }
 
-  /** Takes the lock, which lasts until this process exits. @throws VmError if the state cannot be used. */
+  /** Takes the lock, which lasts until this process exits. @throws AgentError if the state cannot be used. */
   async open(definition: VmDefinition): Promise<StoredState> {
     const { run, state } = this.#directories;
     this.#isLocked ||= tryLock(join(state, 'lock'));
-    if (!this.#isLocked) throw new VmError('DiskLocked', 'Another pod is using the disk of spec.root');
+    if (!this.#isLocked) throw new AgentError('DiskLocked', 'Another pod is using the disk of spec.root');
     await this.saveOwner(definition);
     // A pod belongs to one VM, so its own copy is never another VM's.
     const own = readShared(join(run, STATE_FILE));
@@ -105,5 +105,5 @@ function parseState(content: string): StoredState {
   } catch {
     // Reported below.
   }
-  throw new VmError('StateUnreadable', `${STATE_FILE} in the disk's directory ${problem}`);
+  throw new AgentError('StateUnreadable', `${STATE_FILE} in the disk's directory ${problem}`);
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { hasCode } from './failure.ts';
+import { hasCode } from '../agent-common/failure.ts';
 import { vncSocket } from './qemu/arguments.ts';
 import { Launcher } from './qemu/launcher.ts';
 

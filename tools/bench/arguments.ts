@@ -33,6 +33,7 @@ export const PARTS = [
   'migration',
   'busy-vm',
   'backup',
+  'world-backup',
   'downtime',
   'real-nodes',
   'installation',

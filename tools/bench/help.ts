@@ -29,11 +29,12 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        migration  a VM migration against bare qemu; needs root too          3 minutes
                        busy-vm    the same with fio and a slow link; needs root too        19 minutes
                        backup     a backup of a VM against bare restic                      8 minutes
+                       world-backup  a world's backup at a stop, against bare restic        6 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
                        real-nodes  a real game's rollouts, against native; needs root      15 minutes
                        installation  memory of the chart's pods at rest; needs root        25 minutes
   --contenders A,B   speed: native, rolling, in-place, argo-rollouts (default: all)
-  --rounds N         speed, fairness, capacity, allocator, joins, backup, real-nodes: rounds; the report has their median and range (default 3)
+  --rounds N         speed, fairness, capacity, allocator, joins, backup, world-backup, real-nodes: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload

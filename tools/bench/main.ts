@@ -6,10 +6,12 @@ import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { withOperator } from '../devstack/operator.ts';
 import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from '../devstack/prerequisites.ts';
 import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts';
+import { S3_PREREQUISITES } from '../devstack/s3.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, type Part, readBenchArguments } from './arguments.ts';
 import { BACKUP_BENCH_PREREQUISITES, measureBackup } from './backup/measure.ts';
 import { type BackupResult, formatBackupReport } from './backup/report.ts';
+import { formatWorldBackups, measureWorldBackups } from './backup/world.ts';
 import { measureCapacity } from './capacity/measure.ts';
 import { formatCapacityReport } from './capacity/report.ts';
 import { formatWaitingReport, measureWaiting } from './capacity/waiting.ts';
@@ -139,6 +141,10 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
   if (busyVm) print(formatBusyReport(busyVm));
   const backup = await runBackupPart(options, run);
   if (backup) print(formatBackupReport(backup));
+  const worldBackup = shouldRun('world-backup', S3_PREREQUISITES, options)
+    ? await measureWorldBackups(options.rounds, run)
+    : undefined;
+  if (worldBackup) print(formatWorldBackups(worldBackup));
   const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
   const realNodes = shouldRun('real-nodes', REAL_NODE_PREREQUISITES, options)
@@ -149,7 +155,7 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
     ? await measureInstallations(options.idleSeconds, run)
     : undefined;
   if (installation) print(installation.map(formatInstallation).join('\n'));
-  return { vm, migration, busyVm, backup, downtime, realNodes, installation };
+  return { vm, migration, busyVm, backup, worldBackup, downtime, realNodes, installation };
 }
 
 /** Text is printed as it becomes available, so that a later failure does not lose it. */

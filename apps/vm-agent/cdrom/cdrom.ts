@@ -3,11 +3,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { CdromReport, PowerRequest, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { isBlank, readBootLayout } from '../disk/boot-layout.ts';
 import { checkDisk } from '../disk/check.ts';
 import { findRootDisk } from '../disk/root-disk.ts';
-import { messageOf } from '../failure.ts';
-import { log } from '../log.ts';
 import type { DiskObservation } from '../power/types.ts';
 import type { QmpClient } from '../qemu/qmp.ts';
 import { setMedium } from './drive.ts';

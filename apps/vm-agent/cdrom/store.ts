@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { CDROM_PREFIX, cdromDirectoryName, type VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { Cdrom, PowerRequest } from '../../../core/compute-node/protocol.ts';
 import { shortHash } from '../../../core/util/hash.ts';
+import { type Cause, messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { cdPath } from '../disk/import-files.ts';
 import { ImportRunner } from '../disk/import-runner.ts';
-import { type Cause, messageOf } from '../failure.ts';
-import { log } from '../log.ts';
 import type { DiskObservation } from '../power/types.ts';
 
 /** The controller no longer knows where to download the CD of this pod. */

@@ -1,7 +1,7 @@
 /** Checks a disk file before qemu opens it. The file can come from a user's claim, which no import has inspected. */
 import { open, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { messageOf, VmError } from '../failure.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
 import { inspectImage } from './inspect.ts';
 import { claimDisk, type RootDisk } from './root-disk.ts';
 
@@ -9,11 +9,11 @@ const QCOW2_MAGIC = Buffer.from('QFI\xfb', 'latin1');
 
 /**
  * @param wasBooted Whether this VM has run with the disk. Its guest may then have written anything to a raw disk.
- * @throws VmError that names `field`.
+ * @throws AgentError that names `field`.
  */
 export async function checkDisk({ path, format }: RootDisk, field: string, wasBooted: boolean): Promise<void> {
   const refuse = (problem: string): never => {
-    throw new VmError('InvalidImage', `${field}: ${basename(path)} ${problem}`);
+    throw new AgentError('InvalidImage', `${field}: ${basename(path)} ${problem}`);
   };
   const stats = await stat(path);
   if (!stats.isFile()) refuse('is not a regular file');
@@ -30,7 +30,7 @@ export async function checkDisk({ path, format }: RootDisk, field: string, wasBo
 /** Opens the file as qemu will, to report missing permissions. */
 async function hasQcow2Magic(path: string, field: string): Promise<boolean> {
   const file = await open(path, 'r+').catch((error) => {
-    throw new VmError('StartFailed', `${field}: the disk cannot be opened for writing: ${messageOf(error)}`);
+    throw new AgentError('StartFailed', `${field}: the disk cannot be opened for writing: ${messageOf(error)}`);
   });
   try {
     const { buffer } = await file.read(Buffer.alloc(QCOW2_MAGIC.length));

@@ -3,7 +3,7 @@ import { constants, existsSync, statSync } from 'node:fs';
 import { open, statfs } from 'node:fs/promises';
 import { dataDiskPath } from '../../../core/compute-node/pod/layout.ts';
 import { type DataDisk, DISK_MISSING } from '../../../core/compute-node/protocol.ts';
-import { messageOf, VmError } from '../failure.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
 import { fsync } from '../files.ts';
 import { checkDisk } from './check.ts';
 import { claimDisk, findRootDisk, type RootDisk, supportsDirectIo } from './root-disk.ts';
@@ -31,7 +31,7 @@ export const preparedDevice = (name: string, parent: string): PreparedDisk => ({
   useDirectIo: true,
 });
 
-/** @throws VmError that names the disk. */
+/** @throws AgentError that names the disk. */
 export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted: boolean): Promise<PreparedDisk> {
   const { name, volumeMode, sizeMiB } = disk;
   if (volumeMode === 'Block') return preparedDevice(name, parent);
@@ -42,7 +42,7 @@ export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted:
     const file = findRootDisk(path) ?? claimDisk(path);
     if (file.path === claimDisk(path).path && !statSync(file.path, { throwIfNoEntry: false })?.size) {
       if (wasBooted)
-        throw new VmError(
+        throw new AgentError(
           DISK_MISSING,
           `${field}: claim ${disk.claimName} had a disk, but is empty now. Restore it, or start the VM once without this disk`,
         );
@@ -51,7 +51,7 @@ export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted:
     await checkDisk(file, field, wasBooted);
     return { name, ...file, isDevice: false, useDirectIo: supportsDirectIo(file) };
   } catch (error) {
-    throw error instanceof VmError ? error : new VmError('StartFailed', `${field}: ${messageOf(error)}`);
+    throw error instanceof AgentError ? error : new AgentError('StartFailed', `${field}: ${messageOf(error)}`);
   }
 }
 
@@ -62,7 +62,7 @@ export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted:
 async function createDisk(directory: string, field: string, maxMiB: number = Number.POSITIVE_INFINITY): Promise<void> {
   const { bavail, bsize } = await statfs(directory);
   const sizeMiB = Math.min(maxMiB, Math.floor((bavail * bsize * USABLE_FRACTION) / MIB));
-  if (sizeMiB < 1) throw new VmError('NoSpace', `${field}: the claim has no space for a disk`);
+  if (sizeMiB < 1) throw new AgentError('NoSpace', `${field}: the claim has no space for a disk`);
   const file = await open(claimDisk(directory).path, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW);
   try {
     // Other pods get access to a claim through their fsGroup.

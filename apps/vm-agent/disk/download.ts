@@ -1,7 +1,7 @@
 /** Downloads a URL to the partial file, and continues where an earlier attempt stopped. */
 import { statSync } from 'node:fs';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { type DownloadRecord, readRecord, writeRecord } from './download-record.ts';
 import type { ImageServer } from './image-server.ts';
 import { type ImportFiles, removeFiles } from './import-files.ts';
@@ -11,7 +11,7 @@ import { SparseWriter } from './sparse-writer.ts';
 export interface SizeLimit {
   maxBytes: number;
   /** What a larger file fails with. */
-  error: VmError;
+  error: AgentError;
 }
 
 export interface Download {
@@ -29,7 +29,7 @@ export async function download(job: Download): Promise<void> {
     try {
       return await attempt(job);
     } catch (error) {
-      const isInterrupted = error instanceof VmError && error.reason === 'DownloadFailed';
+      const isInterrupted = error instanceof AgentError && error.reason === 'DownloadFailed';
       if (!isInterrupted || partialBytes(job.files) <= furthest) throw error;
     }
   }

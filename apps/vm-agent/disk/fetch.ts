@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import type { VmImage } from '../../../core/compute-node/protocol.ts';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { renameDurably } from '../files.ts';
 import { download, type SizeLimit } from './download.ts';
 import { readRecord, writeRecord } from './download-record.ts';
@@ -48,14 +48,14 @@ export async function fetchFile(job: Fetch): Promise<string> {
 /** A containerDisk is copied only when the pod starts, so it is kept if more space or a larger size can help. */
 export function uselessAfter(error: unknown, { files, image }: Pick<Fetch, 'files' | 'image'>): string[] {
   const incomplete = [files.partial, files.unpacking, files.consumed];
-  if (!(error instanceof VmError)) return incomplete;
+  if (!(error instanceof AgentError)) return incomplete;
   if (error.reason === 'DownloadFailed') return [];
   return error.reason === 'DiskTooSmall' && image.url === undefined ? incomplete : Object.values(files);
 }
 
 async function verifyContainerDisk(job: Fetch): Promise<void> {
   if (!hasWholeImage(job.files))
-    throw new VmError('ImportFailed', `The import was interrupted. ${copyAgain(job.field)}`);
+    throw new AgentError('ImportFailed', `The import was interrupted. ${copyAgain(job.field)}`);
   if (existsSync(job.files.received)) await verify(job);
 }
 
@@ -76,7 +76,7 @@ async function downloadAndVerify(job: Fetch): Promise<void> {
     if (existsSync(files.received)) await verify(job);
   } catch (error) {
     const { isResumed, isRepeated } = readRecord(files);
-    if (!(error instanceof VmError) || !isResumed || isRepeated) throw error;
+    if (!(error instanceof AgentError) || !isResumed || isRepeated) throw error;
     // The parts may be from different versions of the file, or the node may have lost power before one was stored.
     removeFiles(files.received);
     writeRecord(files, { sha256, isRepeated: true });
@@ -87,7 +87,7 @@ async function downloadAndVerify(job: Fetch): Promise<void> {
 async function verify({ field, files, image: { sha256 }, report }: Fetch): Promise<void> {
   const actual = sha256 && (await checksumOf(files.received, report));
   if (actual !== sha256)
-    throw new VmError('ChecksumMismatch', `${field}.sha256 is ${sha256}, but the image has the checksum ${actual}`);
+    throw new AgentError('ChecksumMismatch', `${field}.sha256 is ${sha256}, but the image has the checksum ${actual}`);
   await renameDurably(files.received, files.verified);
 }
 

@@ -4,7 +4,7 @@ import http, { type IncomingMessage, type OutgoingHttpHeaders } from 'node:http'
 import https from 'node:https';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import { hasCode, messageOf, VmError } from '../failure.ts';
+import { AgentError, hasCode, messageOf } from '../../agent-common/failure.ts';
 import type { SourceField } from './import-files.ts';
 
 const MAX_REDIRECTS = 10;
@@ -23,7 +23,7 @@ export class ImageServer {
   readonly #stallMs: number;
   readonly #field: SourceField;
 
-  /** `stallMs` is how long the server may send nothing. @throws VmError that names a field that cannot be used. */
+  /** `stallMs` is how long the server may send nothing. @throws AgentError that names a field that cannot be used. */
   constructor(
     { url = '', proxy, caBundle }: VmDefinition['image'],
     stallMs: number,
@@ -52,10 +52,10 @@ export class ImageServer {
     throw new Error(`more than ${MAX_REDIRECTS} redirects`);
   }
 
-  failure(error: unknown): VmError {
+  failure(error: unknown): AgentError {
     const route = this.#proxy ? ` through ${this.#field}.proxy (${this.#proxy.host})` : '';
     const message = `${this.#field}.url: the download from ${this.#url.host}${route} failed: ${describe(error, this.#field)}`;
-    return new VmError('DownloadFailed', message);
+    return new AgentError('DownloadFailed', message);
   }
 
   #request(url: URL, headers: OutgoingHttpHeaders): Promise<IncomingMessage> {
@@ -85,18 +85,18 @@ function parseUrl(address: string, field: string): URL {
     decodeURIComponent(`${url.username}:${url.password}`);
     return url;
   } catch {
-    throw new VmError('InvalidImage', `${field} is not a valid URL`);
+    throw new AgentError('InvalidImage', `${field} is not a valid URL`);
   }
 }
 
 function parseCertificates(bundle: string, field: SourceField): string[] {
   const blocks = bundle.split(/(?=-----BEGIN )/).filter((block) => block.startsWith('-----BEGIN '));
-  if (blocks.length === 0) throw new VmError('InvalidImage', `${field}.caBundle has no PEM certificate`);
+  if (blocks.length === 0) throw new AgentError('InvalidImage', `${field}.caBundle has no PEM certificate`);
   return blocks.map((block, index) => {
     try {
       return new X509Certificate(block).toString();
     } catch {
-      throw new VmError('InvalidImage', `${field}.caBundle: entry ${index + 1} is not a valid PEM certificate`);
+      throw new AgentError('InvalidImage', `${field}.caBundle: entry ${index + 1} is not a valid PEM certificate`);
     }
   });
 }

@@ -1,7 +1,7 @@
 /** Turns `spec.cdrom` into the file of a CD. An import can be killed and repeated. */
 import { chmodSync, mkdirSync, statfsSync, statSync } from 'node:fs';
 import type { Cdrom } from '../../../core/compute-node/protocol.ts';
-import { hasCode, VmError } from '../failure.ts';
+import { AgentError, hasCode } from '../../agent-common/failure.ts';
 import { renameDurably } from '../files.ts';
 import type { SizeLimit } from './download.ts';
 import { copyAgain, DEFAULT_MAX_GIB, fetchFile, fileField, uselessAfter } from './fetch.ts';
@@ -14,7 +14,7 @@ const FIELD = 'spec.cdrom';
 /** A guest may be running on the same storage, and would be paused if the CD filled it. */
 const RESERVED_BYTES = 64 * 2 ** 20;
 
-/** @throws VmError, and leaves no CD, if the file is refused. */
+/** @throws AgentError, and leaves no CD, if the file is refused. */
 export async function importCdrom(directory: string, image: Cdrom, report: ReportProgress = () => {}): Promise<void> {
   const files = importFiles(directory);
   const downloadLimit = (): SizeLimit =>
@@ -24,7 +24,8 @@ export async function importCdrom(directory: string, image: Cdrom, report: Repor
     // The init container of a later pod has another user, and removes this directory.
     if (mkdirSync(directory, { recursive: true })) chmodSync(directory, 0o770);
     const path = await fetchFile({ field: FIELD, image, files, downloadLimit, unpackLimit, report });
-    if (!(await isIso(path))) throw new VmError('InvalidImage', `${fileField(FIELD, image)}: the file is not an ISO`);
+    if (!(await isIso(path)))
+      throw new AgentError('InvalidImage', `${fileField(FIELD, image)}: the file is not an ISO`);
     removeFiles(...Object.values(files).filter((other) => other !== path));
     await renameDurably(path, cdPath(directory));
   } catch (error) {
@@ -38,11 +39,11 @@ function limitOf(directory: string, image: Cdrom, storedBytes = 0): SizeLimit {
   const roomBytes = storedBytes + bavail * bsize - RESERVED_BYTES;
   if (roomBytes < DEFAULT_MAX_GIB * GIB) return { maxBytes: roomBytes, error: noSpace(image) };
   const message = `${fileField(FIELD, image)}: the file has more than ${DEFAULT_MAX_GIB} GiB`;
-  return { maxBytes: DEFAULT_MAX_GIB * GIB, error: new VmError('InvalidImage', message) };
+  return { maxBytes: DEFAULT_MAX_GIB * GIB, error: new AgentError('InvalidImage', message) };
 }
 
-function noSpace({ url }: Cdrom): VmError {
+function noSpace({ url }: Cdrom): AgentError {
   const advice = 'Free some space, or raise spec.root.sizeGiB for a larger claim';
   const then = url === undefined ? `. ${copyAgain(FIELD)}` : '';
-  return new VmError('NoSpace', `The storage of spec.root has no space for ${FIELD}. ${advice}${then}`);
+  return new AgentError('NoSpace', `The storage of spec.root has no space for ${FIELD}. ${advice}${then}`);
 }

@@ -1,6 +1,6 @@
 /** The import's own process. It reads an ImportJob from stdin, and prints each ImportEvent as a line of JSON. */
 import { json } from 'node:stream/consumers';
-import { type Cause, causeOf } from '../failure.ts';
+import { type Cause, causeOf } from '../../agent-common/failure.ts';
 import { type ImageSource, importDisk } from './import.ts';
 import { importCdrom } from './import-cdrom.ts';
 import type { SourceField } from './import-files.ts';

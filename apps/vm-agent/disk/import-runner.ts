@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
-import { backoffMs, type Cause, causeOf } from '../failure.ts';
+import { backoffMs, type Cause, causeOf } from '../../agent-common/failure.ts';
 import { readShared, writeAtomically } from '../files.ts';
 import type { DiskObservation } from '../power/types.ts';
 import { hasWholeImage, importFiles, removeFiles } from './import-files.ts';

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { truncate } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import { hasCode, VmError } from '../failure.ts';
+import { AgentError, hasCode } from '../../agent-common/failure.ts';
 import { renameDurably } from '../files.ts';
 import type { SizeLimit } from './download.ts';
 import { copyAgain, DEFAULT_MAX_GIB, fetchFile, fileField, uselessAfter } from './fetch.ts';
@@ -29,10 +29,10 @@ const qemuImg = (...args: string[]): Promise<unknown> =>
 function limitOf(subject: string, format: DiskFormat, sizeGiB = DEFAULT_MAX_GIB): SizeLimit {
   const maxBytes = Math.ceil(sizeGiB * GIB * (format === 'qcow2' ? METADATA_ALLOWANCE : 1));
   const message = `${subject} more than ${maxBytes} bytes. Set a larger spec.root.sizeGiB`;
-  return { maxBytes, error: new VmError('DiskTooSmall', message) };
+  return { maxBytes, error: new AgentError('DiskTooSmall', message) };
 }
 
-/** The caller must hold the directory's lock. @throws VmError, and leaves no disk, if the image is refused. */
+/** The caller must hold the directory's lock. @throws AgentError, and leaves no disk, if the image is refused. */
 export async function importDisk(
   directory: string,
   source: ImageSource,
@@ -50,14 +50,14 @@ export async function importDisk(
     if (!hasCode(error, 'ENOSPC', 'EDQUOT')) throw error;
     const advice = 'Free some space, or raise spec.root.sizeGiB for a larger claim';
     const then = image.containerDisk !== undefined && !hasWholeImage(files) ? `. ${copyAgain(FIELD)}` : '';
-    throw new VmError('NoSpace', `The storage of spec.root has no space for the image. ${advice}${then}`);
+    throw new AgentError('NoSpace', `The storage of spec.root has no space for the image. ${advice}${then}`);
   }
 }
 
 async function createEmpty({ sizeGiB }: ImageSource, files: ImportFiles): Promise<ImportedFile> {
   // The schema requires a size, but the controller passes none that a claim cannot hold.
   if (sizeGiB === undefined)
-    throw new VmError('DiskTooSmall', 'spec.image.empty: the claim of spec.root has no room for a disk of 1 GiB');
+    throw new AgentError('DiskTooSmall', 'spec.image.empty: the claim of spec.root has no room for a disk of 1 GiB');
   removeFiles(...Object.values(files));
   await qemuImg('create', '-q', '-f', 'qcow2', files.partial, String(sizeGiB * GIB));
   return { path: files.partial, format: 'qcow2' };
@@ -86,7 +86,7 @@ async function checkAndResize(path: string, field: string, sizeGiB?: number): Pr
   const bytes = sizeGiB === undefined ? virtualBytes : sizeGiB * GIB;
   if (bytes < virtualBytes) {
     const needed = Math.ceil(virtualBytes / GIB);
-    throw new VmError('DiskTooSmall', `spec.root.sizeGiB is ${sizeGiB}, but the image needs at least ${needed}`);
+    throw new AgentError('DiskTooSmall', `spec.root.sizeGiB is ${sizeGiB}, but the image needs at least ${needed}`);
   }
   if (format === 'raw') {
     await truncate(path, Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES);
@@ -102,7 +102,7 @@ async function checkQcow2(path: string, field: string): Promise<void> {
     await qemuImg('check', '-q', '-f', 'qcow2', path);
   } catch (error) {
     if (hasCode(error, '1', '2', 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER'))
-      throw new VmError('InvalidImage', `${field}: the qcow2 image is truncated or damaged. See qemu-img check`);
+      throw new AgentError('InvalidImage', `${field}: the qcow2 image is truncated or damaged. See qemu-img check`);
     // Exit code 3 reports leaked clusters, which only waste space.
     if (!hasCode(error, '3')) throw error;
   }

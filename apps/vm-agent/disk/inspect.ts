@@ -1,6 +1,6 @@
 /** Checks an untrusted image's header before qemu-img sees it, because qemu-img opens the files that a header names. */
 import { open, stat } from 'node:fs/promises';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import type { DiskFormat } from './root-disk.ts';
 
 export interface ImageInfo {
@@ -66,7 +66,7 @@ export async function isIso(path: string): Promise<boolean> {
   return VOLUME_DESCRIPTOR.magics.some((magic) => hasMagic(descriptor, magic, 1));
 }
 
-/** @throws VmError that names `field` unless the file is a self-contained qcow2 image or a bootable raw disk. */
+/** @throws AgentError that names `field` unless the file is a self-contained qcow2 image or a bootable raw disk. */
 export async function inspectImage(path: string, field: string): Promise<ImageInfo> {
   const header = await readHeader(path);
   const format = checkHeader(header, `${field}: the image`);
@@ -74,11 +74,11 @@ export async function inspectImage(path: string, field: string): Promise<ImageIn
   return { format, virtualBytes: (await stat(path)).size };
 }
 
-/** @throws VmError whose message starts with `subject`. */
+/** @throws AgentError whose message starts with `subject`. */
 export function checkHeader(header: Buffer, subject: string): DiskFormat {
   const isQcow2 = header.readUInt32BE(0) === QCOW2_MAGIC;
   const problem = isQcow2 ? qcow2Problem(header) : rawProblem(header);
-  if (problem) throw new VmError('InvalidImage', `${subject} ${problem}`);
+  if (problem) throw new AgentError('InvalidImage', `${subject} ${problem}`);
   return isQcow2 ? 'qcow2' : 'raw';
 }
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import { DISK_MISSING, type PowerRequest, type VmDefinition } from '../../../core/compute-node/protocol.ts';
-import type { Cause } from '../failure.ts';
+import type { Cause } from '../../agent-common/failure.ts';
 import type { DiskObservation } from '../power/types.ts';
 import { ImportRunner } from './import-runner.ts';
 import { findRootDisk } from './root-disk.ts';

@@ -1,7 +1,7 @@
 /** The disk file in a directory. Its name gives the format, because a guest controls a raw disk's content. */
 import { closeSync, constants, openSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCode } from '../failure.ts';
+import { hasCode } from '../../agent-common/failure.ts';
 
 const FORMATS = ['qcow2', 'raw'] as const;
 export type DiskFormat = (typeof FORMATS)[number];

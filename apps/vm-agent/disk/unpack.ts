@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { createGunzip } from 'node:zlib';
-import { hasCode, VmError } from '../failure.ts';
+import { AgentError, hasCode } from '../../agent-common/failure.ts';
 import { renameDurably } from '../files.ts';
 import type { SizeLimit } from './download.ts';
 import { type ImportFiles, removeFiles } from './import-files.ts';
@@ -22,7 +22,7 @@ export interface Unpacking {
   compression: Compression;
   /** The field that messages name. */
   field: string;
-  /** @throws VmError if a file that begins with `header` is refused. */
+  /** @throws AgentError if a file that begins with `header` is refused. */
   limitFor: (header: Buffer) => SizeLimit;
   report: ReportProgress;
 }
@@ -74,13 +74,13 @@ async function makeRoom({ verified, consumed, unpacking }: ImportFiles, readByte
 }
 
 /**
- * Decompresses an untrusted stream with bounded memory. @throws VmError that names `field` if the input is at fault.
+ * Decompresses an untrusted stream with bounded memory. @throws AgentError that names `field` if the input is at fault.
  */
 const decompress = (compression: Compression, input: Readable, field: string): AsyncGenerator<Buffer> =>
   compression === 'gzip' ? gunzip(input, field) : unxz(input, field);
 
-const damaged = (compression: Compression, field: string): VmError =>
-  new VmError('InvalidImage', `${field}: the ${compression} archive is truncated or damaged`);
+const damaged = (compression: Compression, field: string): AgentError =>
+  new AgentError('InvalidImage', `${field}: the ${compression} archive is truncated or damaged`);
 
 async function* gunzip(input: Readable, field: string): AsyncGenerator<Buffer> {
   const output = createGunzip({ chunkSize: 2 ** 16 });
@@ -106,7 +106,7 @@ async function* unxz(input: Readable, field: string): AsyncGenerator<Buffer> {
     if (signal || errors.includes('Cannot allocate memory')) throw new Error(`xz failed: ${signal ?? errors.trim()}`);
     if (!errors.includes('Memory usage limit')) throw damaged('xz', field);
     const problem = `needs more than ${XZ_MEMORY_MIB} MiB of memory to unpack. Compress it with xz -9 or a lower level`;
-    throw new VmError('InvalidImage', `${field}: the xz archive ${problem}`);
+    throw new AgentError('InvalidImage', `${field}: the xz archive ${problem}`);
   } finally {
     xz.kill('SIGKILL');
   }

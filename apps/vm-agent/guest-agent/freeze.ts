@@ -1,6 +1,6 @@
 /** Freezes the guest's file systems while a backup captures its disks. Only a freeze that lasted to the end counts. */
 import type { Consistency } from '../../../core/compute-node/snapshot.ts';
-import { messageOf, VmError } from '../failure.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
 import type { FreezeWatch } from './freeze-watch.ts';
 import { badAnswer, type Execute, fieldOf, GuestRefusal, itemsOf } from './port.ts';
 
@@ -33,7 +33,7 @@ export const crashConsistent = (error: unknown): Consistency => ({
 });
 
 /** The guest may still carry the command out, or be hung in it. */
-class Unanswered extends VmError {}
+class Unanswered extends AgentError {}
 
 async function ask(execute: Execute, command: string, timeoutMs?: number): Promise<unknown> {
   try {

@@ -5,8 +5,8 @@
 import type { SshKeysReport, SshKeysRequest } from '../../../core/compute-node/guest-agent.ts';
 import type { PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import type { Consistency } from '../../../core/compute-node/snapshot.ts';
-import { messageOf, VmError } from '../failure.ts';
-import { log } from '../log.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { queryAddresses } from './addresses.ts';
 import { setLateClock } from './clock.ts';
 import { crashConsistent, Freeze, type FreezeFlag, thawIfFrozen } from './freeze.ts';
@@ -129,7 +129,7 @@ export class GuestAgent {
     // A slow guest must not keep a backup waiting.
     const execute: Execute = async (...request) => {
       if (this.#taskCount > 1) throw new Interruption();
-      if (performance.now() > deadlineMs) throw new VmError('GuestAgentFailed', 'qemu-guest-agent is too slow');
+      if (performance.now() > deadlineMs) throw new AgentError('GuestAgentFailed', 'qemu-guest-agent is too slow');
       return port.execute(...request);
     };
     const { sshKeys } = definition;
@@ -170,7 +170,7 @@ export class GuestAgent {
   #recordFailure(error: unknown, request: SshKeysRequest | undefined): void {
     if (error instanceof Interruption) this.#visit = undefined;
     // Any other error is qemu's, and says nothing about the guest.
-    if (!(error instanceof VmError)) return;
+    if (!(error instanceof AgentError)) return;
     // One late answer can come from a busy guest.
     if (error.reason === 'NoGuestAgent' || this.#unansweredVisits > 1)
       this.report = { ...this.report, guestAddresses: undefined };

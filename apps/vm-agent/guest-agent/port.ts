@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
-import { hasCode, VmError } from '../failure.ts';
+import { AgentError, hasCode } from '../../agent-common/failure.ts';
 import { openShared, writeToFifo } from '../files.ts';
 import type { Monitor } from '../qemu/qmp.ts';
 
@@ -31,7 +31,7 @@ export const guestAgentArguments = (runDirectory: string): string[] =>
   ].flat();
 
 /** The guest agent has answered with an error, so the command is over. After any other error, it may still run. */
-export class GuestRefusal extends VmError {
+export class GuestRefusal extends AgentError {
   constructor(command: string, text: unknown) {
     super('GuestAgentRefused', `qemu-guest-agent refuses ${command}: ${toPlainText(text)}`);
   }
@@ -45,8 +45,8 @@ export function unlessRefused(error: unknown): undefined {
 const toPlainText = (text: unknown): string =>
   printable(truncateText(typeof text === 'string' ? text : '', MAX_ERROR_LENGTH));
 
-export const badAnswer = (command: string, problem = 'gives an invalid answer to'): VmError =>
-  new VmError('GuestAgentFailed', `qemu-guest-agent ${problem} ${command}`);
+export const badAnswer = (command: string, problem = 'gives an invalid answer to'): AgentError =>
+  new AgentError('GuestAgentFailed', `qemu-guest-agent ${problem} ${command}`);
 
 /** The guest writes the result, so it can be any JSON value. */
 export type Execute = (command: string, args?: object, timeoutMs?: number) => Promise<unknown>;
@@ -73,11 +73,11 @@ export class GuestPort {
     const devices = await this.#qmp.execute<{ label: string; 'frontend-open': boolean }[]>('query-chardev');
     const port = devices.find(({ label }) => label === NAME);
     if (!port)
-      throw new VmError(
+      throw new AgentError(
         'NoGuestAgent',
         'The guest was booted without a port for qemu-guest-agent. Stop and start the VM to add one',
       );
-    if (!port['frontend-open']) throw new VmError('NoGuestAgent', 'The guest does not run qemu-guest-agent');
+    if (!port['frontend-open']) throw new AgentError('NoGuestAgent', 'The guest does not run qemu-guest-agent');
     const { running } = await this.#qmp.execute<{ running: boolean }>('query-status');
     if (!running) throw new Error('The guest is paused');
   }

@@ -3,7 +3,7 @@
  * agent runs as root and follows links, so it must not write to the home directories of other users.
  */
 import { identifyKey, type SshKeysRequest } from '../../../core/compute-node/guest-agent.ts';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { type Execute, fieldOf, GuestRefusal, itemsOf, unlessRefused } from './port.ts';
 
 const USER_NAME = /^[a-z_][\w.-]{0,31}$/i;
@@ -21,7 +21,7 @@ interface Account {
   lines?: string[];
 }
 
-/** Returns the accounts that have the keys. It can be repeated after it was cut short. @throws VmError */
+/** Returns the accounts that have the keys. It can be repeated after it was cut short. @throws AgentError */
 export async function applySshKeys(execute: Execute, request: SshKeysRequest): Promise<string[]> {
   const { keys, removed } = request;
   const passwd = await readFile(execute, '/etc/passwd');
@@ -49,7 +49,7 @@ export async function applySshKeys(execute: Execute, request: SshKeysRequest): P
   // The guest agent does not report a line that it has not found.
   for (const { username } of affected)
     if ((await readLines(execute, username)).some(isRevoked))
-      throw new VmError(
+      throw new AgentError(
         'KeyNotRemoved',
         `A removed key is still in the authorized_keys of ${username}, and qemu-guest-agent cannot remove its line. Delete the line yourself`,
       );
@@ -82,7 +82,7 @@ async function requireNoOtherHolder(
 ): Promise<void> {
   const names = accounts.map(({ username }) => username);
   if (passwd === undefined && !accounts.some(({ username, lines }) => lines && username !== 'root'))
-    throw new VmError(
+    throw new AgentError(
       'AccountUnknown',
       `qemu-guest-agent may not read /etc/passwd, and finds the earlier keys in none of the accounts ${names.join(', ')}`,
     );
@@ -90,7 +90,7 @@ async function requireNoOtherHolder(
   for (const username of others.slice(0, MAX_OTHER_USERS)) {
     const lines = await readLines(execute, username).catch(unlessRefused);
     if (lines?.some((line) => removed.includes(identifyKey(line).id)))
-      throw new VmError(
+      throw new AgentError(
         'AccountUnknown',
         `A removed key is in the account ${username}, which is not the guest's first user. Change the keys there yourself`,
       );

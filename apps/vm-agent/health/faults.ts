@@ -15,7 +15,7 @@ import {
   REBOOT_LOOP,
   UEFI_REFUSES_CD,
 } from '../../../core/compute-node/guest-faults.ts';
-import type { Cause } from '../failure.ts';
+import type { Cause } from '../../agent-common/failure.ts';
 import type { GuestSigns, PowerObservation, PowerState } from '../power/types.ts';
 
 /** A boot that has lasted this long should have its network up, and is no part of a reboot loop. */

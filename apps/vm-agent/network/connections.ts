@@ -10,9 +10,9 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../failure.ts';
+import { messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { readShared, writeAtomically } from '../files.ts';
-import { log } from '../log.ts';
 import { HANDSHAKE_SOURCES, NOTICE, NOTICE_ENDPOINT, RULES_ADDRESS } from './connection-rules.ts';
 
 type End = keyof typeof HANDSHAKE_SOURCES;

@@ -1,7 +1,7 @@
 /** Serves DHCP on the TAP device. The forwarding rules deliver the guest's requests here, and nobody else's. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { log } from '../log.ts';
+import { log } from '../../agent-common/log.ts';
 import { addressBytes, type GuestAddresses } from './addresses.ts';
 import { dhcpReply, UNUSED_WORD_OFFSET } from './dhcp-reply.ts';
 import { DHCP_CLIENT_PORT, DHCP_SERVER_ADDRESS, DHCP_SERVER_PORT } from './tap.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
 import { isUuid, OWNER_FILE } from '../../../core/compute-node/pod/layout.ts';
 import type { DiskOwner, LocalDisk } from '../../../core/compute-node/protocol.ts';
+import { hasCode, messageOf } from '../../agent-common/failure.ts';
 import { rootDisk } from '../disk/root-disk.ts';
-import { hasCode, messageOf } from '../failure.ts';
 import { openShared } from '../files.ts';
 
 const BLOCKS_PER_MIB = 2048;

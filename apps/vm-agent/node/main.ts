@@ -12,8 +12,8 @@ import {
   PLUGIN_DIRECTORY,
   READINESS_PORT,
 } from '../../../core/compute-node/node-agent-settings.ts';
-import { log } from '../log.ts';
-import { annotateOwnPod } from '../own-pod.ts';
+import { log } from '../../agent-common/log.ts';
+import { annotateOwnPod } from '../../agent-common/own-pod.ts';
 import { parseAccelerator } from './accelerator.ts';
 import { readBridgeError, readCpuSupport } from './check/result.ts';
 import { cpuFingerprint, cpuVendor } from './cpu-fingerprint.ts';

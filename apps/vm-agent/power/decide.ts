@@ -2,7 +2,7 @@
 
 import { LIVENESS_PROBE_FAILED } from '../../../core/compute-node/guest-faults.ts';
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
-import { backoffMs } from '../failure.ts';
+import { backoffMs } from '../../agent-common/failure.ts';
 import { BOOT_MS } from '../health/faults.ts';
 import { hasUnwatchedStart } from '../old-formats.ts';
 import type { Boot, Decision, ExitCause, GuestSigns, PowerObservation, PowerState, Shutdown } from './types.ts';

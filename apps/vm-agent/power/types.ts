@@ -1,6 +1,6 @@
 /** The state, the input and the output of the power state machine. */
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
-import type { Cause } from '../failure.ts';
+import type { Cause } from '../../agent-common/failure.ts';
 
 /** A shutdown that the agent has begun, for a stop, a restart or a failed liveness probe. */
 export interface Shutdown {

@@ -1,6 +1,6 @@
 /** One liveness probe. A failure counts against the guest only if the probe has reached its network card. */
 import type { LivenessProbe } from '../../../core/compute-node/protocol.ts';
-import { hasCode } from '../failure.ts';
+import { hasCode } from '../../agent-common/failure.ts';
 import { PRIVATE_NETWORK, PROBE_ADDRESS } from '../network/addresses.ts';
 import type { GuestNetwork } from '../network/guest-network.ts';
 import { askMonitor, type Monitor, QmpSilence } from '../qemu/qmp.ts';

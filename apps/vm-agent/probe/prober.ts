@@ -1,9 +1,9 @@
 /** Runs the guest's readiness probe in the background, with the kubelet's rules for period and threshold. */
 import { join } from 'node:path';
 import type { AgentProbe } from '../../../core/compute-node/pod/probes.ts';
-import { messageOf } from '../failure.ts';
+import { messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { readShared, writeAtomically } from '../files.ts';
-import { log } from '../log.ts';
 
 /** The period until a guest that has just booted or arrived passes, so that it does not wait a whole one for its clients. */
 const FIRST_PERIOD_SECONDS = 1;

@@ -2,8 +2,9 @@
  * Notices on the console that a guest will not boot: the firmware has given up, or under UEFI GRUB has too little memory to
  * load a kernel. qemu reports a running guest. How much memory is enough depends on the kernel, so no check can precede the boot.
  */
+
+import type { Cause } from '../../agent-common/failure.ts';
 import { consoleLogSize, readConsoleLog } from '../console.ts';
-import type { Cause } from '../failure.ts';
 import { memoryTooSmall } from './firmware.ts';
 
 /** Larger guests have room for any kernel. */

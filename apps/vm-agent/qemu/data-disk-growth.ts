@@ -1,7 +1,7 @@
 /** Grows the data disks of a running qemu to the sizes that their claims have room for. */
 import type { DataDisk } from '../../../core/compute-node/protocol.ts';
+import { backoffMs, messageOf } from '../../agent-common/failure.ts';
 import { diskField } from '../disk/data-disks.ts';
-import { backoffMs, messageOf } from '../failure.ts';
 import { dataDiskOfNode } from './data-disks.ts';
 import type { BlockDevice, QmpClient } from './qmp.ts';
 

@@ -6,8 +6,8 @@ import {
   POWER_LOST,
   WATCHDOG_EXPIRED,
 } from '../../../core/compute-node/interruption-causes.ts';
+import type { Cause } from '../../agent-common/failure.ts';
 import { diskField } from '../disk/data-disks.ts';
-import type { Cause } from '../failure.ts';
 import type { ExitCause } from '../power/types.ts';
 import { hasSignalledCrashKernel, showsCrashKernel } from './crash-kernel.ts';
 import { dataDiskOfNode } from './data-disks.ts';

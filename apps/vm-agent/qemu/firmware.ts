@@ -4,6 +4,8 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { Firmware, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import {
   type BootLayout,
   findEfiPartition,
@@ -14,9 +16,7 @@ import {
   SECTOR_BYTES,
 } from '../disk/boot-layout.ts';
 import type { RootDisk } from '../disk/root-disk.ts';
-import { messageOf, VmError } from '../failure.ts';
 import { readShared, renameDurably } from '../files.ts';
-import { log } from '../log.ts';
 import { findUnlistedLoader } from '../uefi/loader.ts';
 import { withBootEntry } from '../uefi/variables.ts';
 
@@ -32,7 +32,7 @@ const TEMPLATE_FILE = 'uefi-template';
 /** With less, OVMF leaves no room for an operating system. */
 const MIN_UEFI_MEMORY_MIB = 128;
 
-/** @throws VmError if the VM could not boot. */
+/** @throws AgentError if the VM could not boot. */
 export async function prepareFirmware(
   definition: Pick<VmDefinition, 'firmware' | 'memoryMiB' | 'image'>,
   disk: RootDisk,
@@ -42,7 +42,7 @@ export async function prepareFirmware(
   const variables = join(state, VARIABLES_FILE);
   const layout = await readBootLayout(disk, run);
   if (definition.image.empty && !hasCd && isBlank(layout))
-    throw new VmError(
+    throw new AgentError(
       'NoSystemInstalled',
       'The root disk has no system yet, and the VM has no CD. Check spec.cdrom, and restart the VM',
     );
@@ -65,14 +65,14 @@ export const uefiFirmware = ({ run, state }: Pick<VmDirectories, 'run' | 'state'
 function readTemplate(runDirectory: string): Buffer {
   const template = readShared(join(runDirectory, TEMPLATE_FILE));
   if (!template)
-    throw new VmError(
+    throw new AgentError(
       'FirmwareUnavailable',
       "spec.firmware: the VM needs UEFI, which its pod's qemu image lacks. Upgrade that image, then stop and start the VM",
     );
   return template;
 }
 
-/** @throws VmError if the disk cannot boot with `requested`. */
+/** @throws AgentError if the disk cannot boot with `requested`. */
 export function chooseFirmware(requested: Firmware | undefined, layout: BootLayout, hasVariables: boolean): Firmware {
   const hasBootCode = layout.biosLoader !== 'none';
   if (requested === 'BIOS' && !hasBootCode) throw mismatch('BIOS', 'boot code in its first sector');
@@ -81,14 +81,14 @@ export function chooseFirmware(requested: Firmware | undefined, layout: BootLayo
   return requested ?? (hasVariables || (layout.hasEfiPartition && !hasBootCode) ? 'UEFI' : 'BIOS');
 }
 
-const mismatch = (firmware: Firmware, missing: string): VmError =>
-  new VmError(
+const mismatch = (firmware: Firmware, missing: string): AgentError =>
+  new AgentError(
     'FirmwareMismatch',
     `spec.firmware is ${firmware}, but the root disk has no ${missing}. Create the VM without spec.firmware, or from another image`,
   );
 
-export const memoryTooSmall = (memoryMiB: number, purpose: string): VmError =>
-  new VmError(
+export const memoryTooSmall = (memoryMiB: number, purpose: string): AgentError =>
+  new AgentError(
     'MemoryTooSmall',
     `spec.resources.memoryMiB is ${memoryMiB}, too little for ${purpose}. With UEFI, Linux needs 256 or more`,
   );
@@ -113,7 +113,7 @@ async function ensureVariables(path: string, disk: RootDisk, runDirectory: strin
   if (size === template.length) return;
   // OVMF would hang without a message.
   if (size !== undefined)
-    throw new VmError(
+    throw new AgentError(
       'StateUnreadable',
       `${VARIABLES_FILE} in the disk's directory has ${size} bytes instead of ${template.length}. Remove it to boot with new UEFI variables`,
     );

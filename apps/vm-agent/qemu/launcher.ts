@@ -16,11 +16,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { GRACE_PERIOD_EXCEEDED, POWER_LOST } from '../../../core/compute-node/interruption-causes.ts';
+import { messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { markConsoleLog, readConsoleLogSince } from '../console.ts';
-import { messageOf } from '../failure.ts';
 import { readShared, writeAtomically, writeToFifo } from '../files.ts';
 import type { FreezeFlag } from '../guest-agent/freeze.ts';
-import { log } from '../log.ts';
 import { forgetLostVhost, removeCoreDumps } from '../old-formats.ts';
 import type { ExitCause, PowerObservation } from '../power/types.ts';
 import { CONTAINER_KILLED, CONTAINER_STOPPED, exitCause } from './exit-cause.ts';

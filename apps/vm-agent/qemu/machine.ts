@@ -1,6 +1,7 @@
 /** Observes qemu for the power state machine, and performs its actions. */
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { Firmware, NodeReport, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { type Cause, causeOf } from '../../agent-common/failure.ts';
 import { judgeReads } from '../cdrom/boot-medium.ts';
 import { Cdrom } from '../cdrom/cdrom.ts';
 import { cdromArguments } from '../cdrom/drive.ts';
@@ -8,7 +9,6 @@ import { writeConfigDrive } from '../config-drive/write.ts';
 import { checkDisk } from '../disk/check.ts';
 import { diskField, type PreparedDisk, prepareDataDisk } from '../disk/data-disks.ts';
 import { findRootDisk, supportsDirectIo } from '../disk/root-disk.ts';
-import { type Cause, causeOf } from '../failure.ts';
 import type { FreezeMemory } from '../guest-agent/freeze-watch.ts';
 import { GuestAgent, type GuestReport } from '../guest-agent/guest-agent.ts';
 import { GuestPort, guestAgentArguments } from '../guest-agent/port.ts';

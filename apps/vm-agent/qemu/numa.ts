@@ -1,6 +1,6 @@
 /** Checks a NUMA placement against the node, whose topology can change after the VM was placed. */
 import type { NumaNode, VmDefinition } from '../../../core/compute-node/protocol.ts';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { readSharedTopology, readTopology } from '../node/topology.ts';
 
 /** The host CPUs for qemu, or none for no restriction. The kernel narrows them to the container's cpuset. */
@@ -8,10 +8,10 @@ export function hostCpus(definition: VmDefinition): number[] {
   const { numa, vcpus } = definition;
   if (!numa) return definition.preferredNumaNode === undefined ? [] : preferredCpus(definition, readSharedTopology());
   const cpus = readTopology().find(({ id }) => id === numa.node)?.cpus ?? [];
-  if (cpus.length === 0) throw new VmError('NumaNoFit', `spec.numa: the node has no CPUs in NUMA node ${numa.node}`);
+  if (cpus.length === 0) throw new AgentError('NumaNoFit', `spec.numa: the node has no CPUs in NUMA node ${numa.node}`);
   const { pinnedCPUs } = numa;
   if (pinnedCPUs && (pinnedCPUs.length !== vcpus || pinnedCPUs.some((cpu) => !cpus.includes(cpu))))
-    throw new VmError(
+    throw new AgentError(
       'NumaNoFit',
       `spec.numa.pinCPUs: cannot pin ${vcpus} vCPUs to CPUs ${pinnedCPUs} of NUMA node ${numa.node}`,
     );

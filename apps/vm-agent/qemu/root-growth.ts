@@ -1,7 +1,7 @@
 /** Measures the root disk once for each qemu process, and grows it. */
 import type { PowerStatus } from '../../../core/compute-node/protocol.ts';
+import { backoffMs, messageOf } from '../../agent-common/failure.ts';
 import { GIB } from '../disk/root-disk.ts';
-import { backoffMs, messageOf } from '../failure.ts';
 import type { BlockDevice, QmpClient } from './qmp.ts';
 import { diskNodeOf } from './snapshot-nodes.ts';
 

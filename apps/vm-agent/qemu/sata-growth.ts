@@ -4,10 +4,10 @@
  */
 import { stat } from 'node:fs/promises';
 import type { DataDisk, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { messageOf } from '../../agent-common/failure.ts';
 import { diskField, type PreparedDisk } from '../disk/data-disks.ts';
 import { inspectImage } from '../disk/inspect.ts';
 import { GIB, type RootDisk } from '../disk/root-disk.ts';
-import { messageOf } from '../failure.ts';
 import { runProgram } from '../network/run-program.ts';
 import { dataDiskOfNode } from './data-disks.ts';
 import type { BlockDevice, QmpClient } from './qmp.ts';

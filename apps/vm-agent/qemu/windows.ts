@@ -1,5 +1,5 @@
 /** The virtual hardware that only a Windows guest has, as qemu arguments. */
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 
 /**
  * What qemu recommends, as far as Linux 5.0 has it on any CPU. The list is the same on every node, so that a guest can move
@@ -35,6 +35,6 @@ function localTime(timeZone: string, nowMs: number): string {
     // Swedish dates are those of ISO 8601.
     return new Date(nowMs).toLocaleString('sv', { timeZone }).replace(' ', 'T');
   } catch {
-    throw new VmError('StartFailed', `spec.timeZone: the agent does not know the time zone ${timeZone}`);
+    throw new AgentError('StartFailed', `spec.timeZone: the agent does not know the time zone ${timeZone}`);
   }
 }

@@ -13,13 +13,13 @@ import {
   snapshotTags,
 } from '../../../core/restic/record.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
+import type { TaskContext } from '../../restic/context.ts';
+import { timeFlag } from '../../restic/draft.ts';
+import { findMismatchedDisks, parseRecord, toListed } from '../../restic/record.ts';
+import { watchProgress } from '../../restic/stall.ts';
 import { stageDisks } from '../snapshot/reader.ts';
 import { createKey, publicKeyOf } from '../transfer/keys.ts';
-import type { TaskContext } from './context.ts';
-import { timeFlag } from './draft.ts';
-import { findMismatchedDisks, parseRecord, toListed } from './record.ts';
-import { watchProgress } from './stall.ts';
 import { storeSnapshot } from './store.ts';
 
 export type StageDisks = typeof stageDisks;
@@ -38,13 +38,13 @@ export async function backUp(
   const record: SnapshotRecord = { ...task.record, version: RECORD_VERSION, attempt: task.id, ...copied };
   const mismatched = findMismatchedDisks(record);
   if (mismatched.length > 0)
-    throw new VmError(
+    throw new AgentError(
       'DiskMissing',
       `The VM's export and its claims differ in ${mismatched.join(', ')}. If spec.dataDisks has changed, stop and start the VM`,
     );
   const text = JSON.stringify(record, undefined, 2);
   if (!parseRecord(text))
-    throw new VmError('InvalidRecord', "The VM's labels and spec are too large for the record of a backup");
+    throw new AgentError('InvalidRecord', "The VM's labels and spec are too large for the record of a backup");
   await writeFile(join(context.directories.stage, RECORD_FILE), text, { mode: 0o600 });
   context.reporter.set({ state: 'running' });
   await unlocked;
@@ -78,7 +78,10 @@ async function copyFromVm(id: string, context: TaskContext, stage: StageDisks): 
     });
   } catch (error) {
     if (!stalled.aborted) throw error;
-    throw new VmError('Stalled', `The copy of the disks from the VM made no progress for ${limits.stallMs / 1000} s`);
+    throw new AgentError(
+      'Stalled',
+      `The copy of the disks from the VM made no progress for ${limits.stallMs / 1000} s`,
+    );
   } finally {
     stop();
   }

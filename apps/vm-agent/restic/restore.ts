@@ -9,18 +9,18 @@ import { DAMAGED, type RestoreTask } from '../../../core/restic/protocol.ts';
 import { dataDiskFile, ROOT_FILE, type SnapshotRecord, UEFI_FILE } from '../../../core/restic/record.ts';
 import { DOWNLOAD_PREFIX } from '../../../core/restic/stage.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
+import type { TaskContext } from '../../restic/context.ts';
+import { mismatch, readRecord } from '../../restic/record.ts';
+import { readAgain } from '../../restic/repository.ts';
+import { EXIT, errorOf } from '../../restic/restic.ts';
+import { isFull } from '../../restic/space.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { inspectImage } from '../disk/inspect.ts';
 import { claimDisk, findRootDisk, rootDisk } from '../disk/root-disk.ts';
-import { messageOf, VmError } from '../failure.ts';
 import { fsync, readShared, renameDurably } from '../files.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
 import { findShortage, measureSpace } from '../transfer/target/space.ts';
-import type { TaskContext } from './context.ts';
-import { mismatch, readRecord } from './record.ts';
-import { readAgain } from './repository.ts';
-import { EXIT, errorOf } from './restic.ts';
-import { isFull } from './space.ts';
 
 interface Target {
   field: string;
@@ -128,7 +128,7 @@ async function checkRootSpace({ snapshot }: RestoreTask, { restic, directories }
     .map((line) => parseJson<{ name?: string; size?: number }>(line))
     .find((entry) => entry?.name === ROOT_FILE);
   const shortage = findShortage(measureSpace(directories.state), root?.size ?? 0);
-  if (shortage !== undefined) throw new VmError('NoSpace', `${diskField(undefined)}: ${shortage.message}`);
+  if (shortage !== undefined) throw new AgentError('NoSpace', `${diskField(undefined)}: ${shortage.message}`);
 }
 
 async function download(
@@ -145,7 +145,7 @@ async function download(
   });
   if (result.code === EXIT.ok) return;
   if (await isFull(temporary))
-    throw new VmError('NoSpace', `${field}: the volume has no space for the disk of the backup`);
+    throw new AgentError('NoSpace', `${field}: the volume has no space for the disk of the backup`);
   if (result.code === EXIT.failed) for (const file of files) await readAgain(restic, snapshot, file, 0);
   throw errorOf(result);
 }
@@ -155,13 +155,13 @@ async function checkDownload(target: Target, signal: AbortSignal): Promise<void>
   for (const name of files) {
     const path = join(temporary, name);
     if (!existsSync(path) || !(await lstat(path)).isFile())
-      throw new VmError(DAMAGED, `${field}: the snapshot has no regular file ${name}`);
+      throw new AgentError(DAMAGED, `${field}: the snapshot has no regular file ${name}`);
     // Other pods get access to a claim through their fsGroup.
     await chmod(path, 0o660);
     await fsync(path);
   }
   const { format, virtualBytes } = await inspectImage(join(temporary, file), field);
-  if (format !== 'qcow2') throw new VmError('InvalidImage', `${field}: ${file} of the snapshot is not a qcow2 file`);
+  if (format !== 'qcow2') throw new AgentError('InvalidImage', `${field}: ${file} of the snapshot is not a qcow2 file`);
   await checkDeviceSize(target, virtualBytes, signal);
 }
 
@@ -170,7 +170,10 @@ async function checkDeviceSize({ field, device }: Target, neededBytes: number, s
   const info = await runQemuImg(field, ['info', '-f', 'raw', '--output=json', device], signal);
   const bytes: number = JSON.parse(info)['virtual-size'];
   if (bytes < neededBytes)
-    throw new VmError('DiskTooSmall', `${field}: the volume has ${bytes} bytes, but the backup needs ${neededBytes}`);
+    throw new AgentError(
+      'DiskTooSmall',
+      `${field}: the volume has ${bytes} bytes, but the backup needs ${neededBytes}`,
+    );
 }
 
 async function install(task: RestoreTask, target: Target, signal: AbortSignal): Promise<void> {
@@ -185,7 +188,7 @@ async function install(task: RestoreTask, target: Target, signal: AbortSignal): 
     return fsync(device);
   }
   if (await hasDisk(directory))
-    throw new VmError('DiskExists', `${field}: the volume got another disk during the restore, which was kept`);
+    throw new AgentError('DiskExists', `${field}: the volume got another disk during the restore, which was kept`);
   const variables = join(directory, VARIABLES_FILE);
   if (files.includes(UEFI_FILE)) await renameDurably(join(temporary, UEFI_FILE), variables);
   // The variables of a lost disk would make this one boot with UEFI.
@@ -199,6 +202,6 @@ async function runQemuImg(field: string, args: string[], signal: AbortSignal): P
   try {
     return (await promisify(execFile)('qemu-img', args, { signal })).stdout;
   } catch (error) {
-    throw new VmError('RestoreFailed', `${field}: ${messageOf(error).trim().split('\n').at(-1)}`);
+    throw new AgentError('RestoreFailed', `${field}: ${messageOf(error).trim().split('\n').at(-1)}`);
   }
 }

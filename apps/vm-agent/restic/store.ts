@@ -5,13 +5,13 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../failure.ts';
-import { log } from '../log.ts';
-import type { TaskContext } from './context.ts';
-import { blameIndex, lockFlagOf, readBack, repositoryDamaged } from './draft.ts';
-import { DRAFT } from './repository.ts';
-import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
-import { repairBesideBackups } from './verify.ts';
+import { messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
+import type { TaskContext } from '../../restic/context.ts';
+import { blameIndex, lockFlagOf, readBack, repositoryDamaged } from '../../restic/draft.ts';
+import { DRAFT } from '../../restic/repository.ts';
+import { EXIT, errorOf, type Restic, type ResticResult } from '../../restic/restic.ts';
+import { repairBesideBackups } from '../../restic/verify.ts';
 
 interface Upload extends TaskContext {
   names: string[];

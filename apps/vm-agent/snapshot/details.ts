@@ -2,7 +2,7 @@
 
 import type { Consistency } from '../../../core/compute-node/snapshot.ts';
 import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../../../core/restic/record.ts';
-import { VmError } from '../failure.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { isCount } from '../inputs.ts';
 import { dataDiskOfNode } from '../qemu/data-disks.ts';
 
@@ -49,7 +49,7 @@ export function parseDetails(text: string): SnapshotDetails {
   } catch {
     // Reported below.
   }
-  throw new VmError(
+  throw new AgentError(
     'InvalidPeer',
     "The VM's agent sent an invalid description of its snapshot. Give all nodes the same agent version",
   );

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { AGENT_PORT, RESERVED_PORTS } from '../../../core/compute-node/pod-network.ts';
 import type { SnapshotSource } from '../../../core/compute-node/snapshot.ts';
 import { type SnapshotRecord, UEFI_FILE } from '../../../core/restic/record.ts';
-import { hasCode, messageOf, VmError } from '../failure.ts';
+import { AgentError, hasCode, messageOf } from '../../agent-common/failure.ts';
 import { tlsKey } from '../transfer/keys.ts';
 import { type ExportedDisk, fileOfNode, parseDetails } from './details.ts';
 import { NbdClient, NbdDisconnection, NbdRefusal, type NbdServer, NbdUnreachable, type Range } from './nbd-client.ts';
@@ -42,11 +42,11 @@ const BATCHES_IN_FLIGHT = 4;
 /** Dirty pages count against the container's memory limit. */
 const SYNC_BATCHES = 32;
 
-/** @throws VmError, or the reason of `signal`. The files are then incomplete. */
+/** @throws AgentError, or the reason of `signal`. The files are then incomplete. */
 export async function stageDisks(input: StageInput): Promise<Pick<SnapshotRecord, 'takenAt' | 'capture' | 'files'>> {
   const { id, privateKey, source, stage } = input;
   const { publicKey, port, takenAt, capture, disks } = parseDetails(source.details);
-  if (!isIP(source.address)) throw new VmError('InvalidPeer', "The VM's pod has no IP address");
+  if (!isIP(source.address)) throw new AgentError('InvalidPeer', "The VM's pod has no IP address");
   const end = new AbortController();
   const signal = AbortSignal.any([input.signal, end.signal]);
   setMaxListeners(0, signal);
@@ -156,24 +156,24 @@ async function* readBatches({ frozen, ranges }: OpenDisk): AsyncGenerator<Cluste
   yield await Promise.all(reads);
 }
 
-function explain(error: unknown, endpoint: string): VmError {
+function explain(error: unknown, endpoint: string): AgentError {
   const cause = messageOf(error);
   if (error instanceof NbdUnreachable)
-    return new VmError(
+    return new AgentError(
       'SourceUnreachable',
       `The restic pod could not open the VM's snapshot on ${endpoint} (${cause}). NetworkPolicies must allow TCP ports ${RESERVED_PORTS.first} to ${AGENT_PORT} of the VM's pod`,
     );
   if (error instanceof NbdRefusal)
-    return new VmError(
+    return new AgentError(
       'SnapshotBroken',
       `qemu could not read the snapshot (${cause}). Its scratch space is full, or the VM's storage has failed`,
     );
   if (error instanceof NbdDisconnection)
-    return new VmError('SnapshotBroken', `The VM's pod stopped sending the snapshot (${cause})`);
+    return new AgentError('SnapshotBroken', `The VM's pod stopped sending the snapshot (${cause})`);
   if (hasCode(error, 'ENOSPC', 'EDQUOT'))
-    return new VmError(
+    return new AgentError(
       'StageFull',
       "The restic pod's temporary claim has no room for the disks. Free some space in its storage, or choose another storageClassName",
     );
-  return new VmError('StageFailed', `The disks could not be written to the restic pod's temporary claim: ${cause}`);
+  return new AgentError('StageFailed', `The disks could not be written to the restic pod's temporary claim: ${cause}`);
 }

@@ -3,9 +3,9 @@ import { open, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dataDiskPath, type VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { supportsDirectIo } from '../disk/root-disk.ts';
-import { VmError } from '../failure.ts';
 import { dataDiskOfNode } from '../qemu/data-disks.ts';
 import type { Space } from '../transfer/target/space.ts';
 import { Qcow2Writer } from './qcow2-writer.ts';
@@ -79,7 +79,7 @@ function locate(disk: DiskUsage, { directories, definition }: VmStorage): Locate
   return { ...disk, allocatedBytes, directory: directories.state, field: diskField(undefined) };
 }
 
-/** @throws VmError if a file system has no room. */
+/** @throws AgentError if a file system has no room. */
 export async function planScratches(disks: readonly DiskUsage[], storage: VmStorage): Promise<Scratch[]> {
   const byFileSystem = new Map<number, LocatedDisk[]>();
   for (const disk of disks.map((each) => locate(each, storage))) {
@@ -117,20 +117,20 @@ export async function removeScratchFiles({ directories, definition: { dataDisks 
   await Promise.allSettled(all.map((directory) => rm(join(directory, SCRATCH_FILE))));
 }
 
-/** @throws VmError if the guest may soon need the space. */
+/** @throws AgentError if the guest may soon need the space. */
 export async function checkFreeSpace(scratches: readonly Scratch[]): Promise<void> {
   for (const scratch of scratches)
     if ((await measure(scratch.directory)).freeBytes < scratch.minFreeBytes) throw storageLow(scratch);
 }
 
-const storageLow = ({ field }: Scratch): VmError =>
-  new VmError(
+const storageLow = ({ field }: Scratch): AgentError =>
+  new AgentError(
     'ScratchFull',
     `The storage of ${field} has too little free space for both the guest and a snapshot. Free some space, or enlarge it`,
   );
 
-export const scratchFull = ({ node, field, limitBytes }: Scratch): VmError =>
-  new VmError(
+export const scratchFull = ({ node, field, limitBytes }: Scratch): AgentError =>
+  new AgentError(
     'ScratchFull',
     `The guest overwrote more of ${diskField(dataDiskOfNode(node))} than fits in the snapshot's ${limitBytes / MIB} MiB of scratch space. Back up when it writes less, or enlarge the storage of ${field}`,
   );

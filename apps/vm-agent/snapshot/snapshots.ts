@@ -18,12 +18,12 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DISK_MISSING, type PowerStatus } from '../../../core/compute-node/protocol.ts';
 import type { Consistency, SnapshotReport, SnapshotRequest } from '../../../core/compute-node/snapshot.ts';
+import { AgentError, backoffMs, type Cause, causeOf, messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
 import { checkDisk } from '../disk/check.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { findRootDisk } from '../disk/root-disk.ts';
-import { backoffMs, type Cause, causeOf, messageOf, VmError } from '../failure.ts';
 import { readShared, writeAtomically } from '../files.ts';
-import { log } from '../log.ts';
 import { pendingRestart } from '../power/decide.ts';
 import { dataDiskNode, dataDiskOfNode } from '../qemu/data-disks.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
@@ -79,8 +79,8 @@ interface SpaceCheck {
 const MAX_MESSAGE_LENGTH = 1000;
 const WITHDRAWN: Cause = { reason: 'SnapshotReleased', message: 'The snapshot was already released' };
 
-const interrupted = (reason: string, event: string): VmError =>
-  new VmError(reason, `${event} before the disks were copied. Try again`);
+const interrupted = (reason: string, event: string): AgentError =>
+  new AgentError(reason, `${event} before the disks were copied. Try again`);
 
 const shouldBeOff = ({ request, power }: SnapshotInput): boolean =>
   request?.state !== 'Running' || (power.isHalted === true && request.sequence <= power.sequence);
@@ -175,12 +175,12 @@ export class Snapshots {
   /** Waits while the VM starts or stops, which would end the snapshot. */
   async #begin(attempt: Attempt, wanted: SnapshotRequest, input: SnapshotInput): Promise<void> {
     const { power, request, status, isTransferring } = input;
-    if (!isPublicKey(wanted.readerKey)) throw new VmError('InvalidPeer', 'The restic pod sent an invalid readerKey');
+    if (!isPublicKey(wanted.readerKey)) throw new AgentError('InvalidPeer', 'The restic pod sent an invalid readerKey');
     if (isTransferring || this.#machine.launcher.observe() !== 'ready') return;
     if (shouldBeOff(input)) return power.boot ? undefined : this.#startHelper(attempt, input);
     const failsToStart = !power.boot && status?.state === 'failed' && status.sequence === request?.sequence;
     if (failsToStart)
-      throw new VmError('SnapshotFailed', `The VM fails to start (${status.reason}). Stop it to back up its disks`);
+      throw new AgentError('SnapshotFailed', `The VM fails to start (${status.reason}). Stop it to back up its disks`);
     if (!power.boot || pendingRestart(power, request!)) return;
     const runState = await this.#runState();
     if (runState === 'running' || runState === 'io-error')
@@ -190,7 +190,8 @@ export class Snapshots {
   async #startHelper(attempt: Attempt, { definition, power }: SnapshotInput): Promise<void> {
     const { run, state } = this.#setup.directories;
     const disk = findRootDisk(state);
-    if (!disk) throw new VmError(DISK_MISSING, 'The storage of spec.root has no disk. A new VM gets it when it starts');
+    if (!disk)
+      throw new AgentError(DISK_MISSING, 'The storage of spec.root has no disk. A new VM gets it when it starts');
     await checkDisk(disk, diskField(undefined), power.bootCount > 0);
     // As for a boot, an empty claim gets its disk now.
     const dataDisks = (await this.#machine.prepareDataDisks(definition, power)).map(dataDiskNode);
@@ -221,7 +222,7 @@ export class Snapshots {
     const all = await queryDisks(qmp);
     const usage = all.filter(({ node }) => !wanted.skippedDataDisks?.includes(dataDiskOfNode(node) ?? ''));
     const missing = definition.dataDisks?.find(({ name }) => !all.some(({ node }) => dataDiskOfNode(node) === name));
-    if (missing) throw new VmError(DISK_MISSING, `${diskField(missing.name)} is not attached yet. Restart the VM`);
+    if (missing) throw new AgentError(DISK_MISSING, `${diskField(missing.name)} is not attached yet. Restart the VM`);
     if (this.usesLauncher) {
       const captured = { disks: usage.map(({ node }) => ({ live: node })), takenAt: new Date().toISOString() };
       return this.#export(attempt, wanted, captured, { consistency: 'Stopped' });

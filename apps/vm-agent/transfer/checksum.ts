@@ -8,8 +8,8 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { DISK_DAMAGED } from '../../../core/compute-node/transfer.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import { findRootDisk } from '../disk/root-disk.ts';
-import { VmError } from '../failure.ts';
 import { checkWithoutChecksum } from '../old-formats.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
 
@@ -84,10 +84,10 @@ async function* listDataExtents(path: string, signal: AbortSignal): AsyncGenerat
   }
 }
 
-/** @throws VmError with `DISK_DAMAGED`. Other errors are those of the storage, which may recover. */
+/** @throws AgentError with `DISK_DAMAGED`. Other errors are those of the storage, which may recover. */
 export async function verifyDisk(directory: string, expected: string | undefined, signal: AbortSignal): Promise<void> {
   // Even without a checksum the disk is read first, because qemu-img check has one exit code for damage and for read errors.
   const actual = await computeChecksum(directory, signal);
   if (expected === undefined) return await checkWithoutChecksum(directory, signal);
-  if (actual !== expected) throw new VmError(DISK_DAMAGED, 'The disk does not have the checksum of the backup');
+  if (actual !== expected) throw new AgentError(DISK_DAMAGED, 'The disk does not have the checksum of the backup');
 }

@@ -3,9 +3,9 @@
 import { FREEZE_STATES } from '../../../core/compute-node/freeze.ts';
 import { isUuid } from '../../../core/compute-node/pod/layout.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
+import { AgentError } from '../../agent-common/failure.ts';
 import type { CarriedMedium } from '../cdrom/boot-medium.ts';
 import type { DiskFormat } from '../disk/root-disk.ts';
-import { VmError } from '../failure.ts';
 import { isCount } from '../inputs.ts';
 import type { PowerState } from '../power/types.ts';
 import { CPU_MODEL_PATTERN } from '../qemu/arguments.ts';
@@ -60,11 +60,11 @@ export interface Endpoint {
   migrationPort?: number;
 }
 
-/** Returns the value without unknown fields. @throws VmError that names `path`. */
+/** Returns the value without unknown fields. @throws AgentError that names `path`. */
 type Parser = (value: unknown, path: string) => unknown;
 
-const invalid = (path: string): VmError =>
-  new VmError('InvalidPeer', `The other agent sent an invalid ${path}. Give both VM pods the same agent version`);
+const invalid = (path: string): AgentError =>
+  new AgentError('InvalidPeer', `The other agent sent an invalid ${path}. Give both VM pods the same agent version`);
 
 const check =
   (isValid: (value: unknown) => boolean): Parser =>

@@ -1,6 +1,6 @@
 /** Carries out `TransferRequest.check` beside the agent's loop, because reading a disk can take hours. One for each attempt. */
 import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
-import { type Cause, causeOf } from '../failure.ts';
+import { type Cause, causeOf } from '../../agent-common/failure.ts';
 import { computeChecksum, verifyDisk } from './checksum.ts';
 import type { AgentSetup } from './types.ts';
 

@@ -2,7 +2,7 @@
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { NodeReport, PowerRequest, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import type { TransferMode, TransferReport } from '../../../core/compute-node/transfer.ts';
-import type { Cause } from '../failure.ts';
+import type { Cause } from '../../agent-common/failure.ts';
 import type { Summary } from '../power/summarize.ts';
 import type { PowerState } from '../power/types.ts';
 import type { Machine } from '../qemu/machine.ts';

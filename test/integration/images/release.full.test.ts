@@ -144,6 +144,7 @@ describeWith(PREREQUISITES, 'a release', () => {
     'pkg:npm/preact@',
     'pkg:npm/@xterm/xterm@',
     'pkg:cargo/tonic@',
+    'pkg:golang/github.com/restic/restic@',
     NODE,
   ];
   describe.each([

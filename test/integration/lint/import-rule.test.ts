@@ -256,6 +256,20 @@ const CASES: readonly Case[] = [
     code: type(relative(layer, 'apps/dashboard/protocol/a.ts')),
     rejected: basename(layer),
   })),
+  { name: 'restic imports a package', file: 'apps/restic/a.ts', code: value('zod'), rejected: 'no packages' },
+  {
+    name: 'restic imports the VM agent',
+    file: 'apps/restic/b.ts',
+    code: value('../vm-agent/a.ts'),
+    rejected: 'other than core',
+  },
+  {
+    name: 'agent-common imports restic',
+    file: 'apps/agent-common/a.ts',
+    code: value('../restic/a.ts'),
+    rejected: 'other than core',
+  },
+  { name: 'the VM agent imports restic', file: 'apps/vm-agent/a.ts', code: value('../restic/a.ts') },
   { name: 'the sidecar imports the protocol', file: 'apps/agones-sdk/a.ts', code: value('../agones-protocol/a.ts') },
   {
     name: 'the sidecar imports the allocator',

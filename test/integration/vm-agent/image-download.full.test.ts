@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { AgentError } from '../../../apps/agent-common/failure.ts';
 import { download } from '../../../apps/vm-agent/disk/download.ts';
 import { ImageServer } from '../../../apps/vm-agent/disk/image-server.ts';
 import { importDisk } from '../../../apps/vm-agent/disk/import.ts';
 import { importFiles } from '../../../apps/vm-agent/disk/import-files.ts';
-import { VmError } from '../../../apps/vm-agent/failure.ts';
 import type { VmImage } from '../../../crds/compute/image.ts';
 import { onPath } from '../../../tools/devstack/prerequisites.ts';
 import { run } from '../../../tools/devstack/run.ts';
@@ -89,7 +89,7 @@ describe('a failed download', () => {
     const result = download({
       server,
       files: importFiles(state),
-      limit: { maxBytes: 100, error: new VmError('DiskTooSmall', 'spec.image.url has more than 100 bytes') },
+      limit: { maxBytes: 100, error: new AgentError('DiskTooSmall', 'spec.image.url has more than 100 bytes') },
       report: () => {},
     });
     await expect(result).rejects.toThrow(new RegExp(`^(?!.*secret)spec.image.url.*${message}`));

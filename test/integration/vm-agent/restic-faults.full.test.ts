@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { beforeAll, expect, test } from 'vitest';
-import { TIME_LIMITS } from '../../../apps/vm-agent/restic/stall.ts';
+import { TIME_LIMITS } from '../../../apps/restic/stall.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { listen } from './bucket-proxy.ts';
 import {

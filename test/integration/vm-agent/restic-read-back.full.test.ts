@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { TIME_LIMITS } from '../../../apps/vm-agent/restic/stall.ts';
+import { TIME_LIMITS } from '../../../apps/restic/stall.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { alterByte } from '../../support/s3.ts';

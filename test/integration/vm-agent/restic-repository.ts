@@ -5,8 +5,10 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeAll, expect, onTestFinished } from 'vitest';
-import { TIME_LIMITS } from '../../../apps/vm-agent/restic/stall.ts';
-import { runTask, type TaskOptions } from '../../../apps/vm-agent/restic/task.ts';
+import { TIME_LIMITS } from '../../../apps/restic/stall.ts';
+import { runTask, type TaskOptions } from '../../../apps/restic/task.ts';
+import type { StageDisks } from '../../../apps/vm-agent/restic/backup.ts';
+import { vmTasks } from '../../../apps/vm-agent/restic/tasks.ts';
 import type { OwnRetention, RetentionRule } from '../../../core/restic/protocol.ts';
 import {
   type Maintenance,
@@ -79,7 +81,11 @@ export function createDirectories(...dataDisks: string[]): ResticDirectories {
 /** Returns a program that runs the shell script. It can call the real restic as $restic. */
 export const wrapRestic = (script: string) => createFile(`#!/bin/sh\nrestic='${program}'\n${script}\n`);
 
-type RunOptions = Partial<TaskOptions> & { secret?: Record<string, string> };
+export type RunOptions = Partial<TaskOptions> & {
+  secret?: Record<string, string>;
+  stageDisks?: StageDisks;
+  start?: typeof runTask;
+};
 
 interface BackupOptions extends RunOptions {
   takenAt?: string;
@@ -102,12 +108,15 @@ export class TestRepository {
     return repository;
   }
 
-  run(task: object, { directories = createDirectories(), secret, ...options }: RunOptions = {}) {
+  run(
+    task: object,
+    { directories = createDirectories(), secret, stageDisks, start = runTask, ...options }: RunOptions = {},
+  ) {
     const json = JSON.stringify({ id: randomUUID(), ...this.location, repositoryId: this.id, ...task });
     for (const [name, value] of Object.entries({ ...this.#credentials, ...secret, [TASK_FILE]: json }))
       writeFileSync(join(directories.secret, name), `${value}\n`);
     const limits = { ...TIME_LIMITS, openMs: TIME_LIMITS.stallMs, lockMs: 0 };
-    return runTask({ directories, program, limits, publish: async () => {}, ...options });
+    return start({ kinds: vmTasks(stageDisks), directories, program, limits, publish: async () => {}, ...options });
   }
 
   async list(task: object = {}, options?: RunOptions) {

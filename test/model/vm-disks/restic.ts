@@ -1,7 +1,7 @@
 /** The restic pods. A listing and its retention run the agent's own code, on a bucket in memory. */
 import { createHash } from 'node:crypto';
-import type { TaskContext } from '../../../apps/vm-agent/restic/context.ts';
-import { list } from '../../../apps/vm-agent/restic/list.ts';
+import type { TaskContext } from '../../../apps/restic/context.ts';
+import { list } from '../../../apps/restic/list.ts';
 import { taskIdOf, taskSecretName } from '../../../core/restic/pod.ts';
 import {
   type BackupTask,

@@ -1,5 +1,5 @@
 /** A guest with qemu-guest-agent, which runs its commands in order, and the launcher that guards it. Time goes in ticks. */
-import { VmError } from '../../../apps/vm-agent/failure.ts';
+import { AgentError } from '../../../apps/agent-common/failure.ts';
 import { badAnswer, type Execute, GuestRefusal } from '../../../apps/vm-agent/guest-agent/port.ts';
 import type { Random } from '../random.ts';
 
@@ -52,7 +52,7 @@ export class Guest {
   readonly queryWrittenBytes = async (): Promise<number> => this.#writtenBytes;
 
   async requireListener(): Promise<void> {
-    if (!this.isAgentUp) throw new VmError('NoGuestAgent', 'none');
+    if (!this.isAgentUp) throw new AgentError('NoGuestAgent', 'none');
     if (this.isPaused) throw new Error('paused');
   }
 

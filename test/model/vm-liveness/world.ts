@@ -1,7 +1,7 @@
 /** Runs the agent's prober and power state machine against a guest, in steps of one second. */
 
+import { backoffMs } from '../../../apps/agent-common/failure.ts';
 import { carryMedium, judgeReads } from '../../../apps/vm-agent/cdrom/boot-medium.ts';
-import { backoffMs } from '../../../apps/vm-agent/failure.ts';
 import { findGuestFault } from '../../../apps/vm-agent/health/faults.ts';
 import { decide } from '../../../apps/vm-agent/power/decide.ts';
 import {

@@ -1,36 +1,25 @@
 /** The `backup` part: a backup of a running VM against bare restic, and of a large, mostly empty disk against a small one. */
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { writeAtomically } from '../../../apps/vm-agent/files.ts';
-import { type BackupTask, type ResticReport, SOURCE_FILE, TASK_FILE } from '../../../core/restic/protocol.ts';
+import { type BackupTask, type ResticReport, SOURCE_FILE } from '../../../core/restic/protocol.ts';
 import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
-import { buildBinaries } from '../../devstack/build.ts';
 import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
-import { S3_PREREQUISITES, startS3 } from '../../devstack/s3.ts';
+import { S3_PREREQUISITES } from '../../devstack/s3.ts';
 import { withScratch } from '../../devstack/scratch.ts';
 import { GUEST_PREREQUISITES } from '../../devstack/vm/guest.ts';
 import type { RunOptions } from '../contenders.ts';
 import { DEFINITION, HostVm } from './host-vm.ts';
 import { type BackupResult, type BackupRound, type BackupTime, DISK_GIB, readPauses } from './report.ts';
+import { type Repository, runRestic, secondsSince, startTask, withRepository } from './repository.ts';
 
 export const BACKUP_BENCH_PREREQUISITES: readonly Prerequisite[] = [
   ...GUEST_PREREQUISITES,
   ...S3_PREREQUISITES,
   ...['qemu-system-x86_64', 'busybox', 'mkfs.fat'].map((program) => onPath(program, 'the VM agent')),
 ];
-
-/** New and empty, so that nothing is deduplicated. */
-interface Repository {
-  dir: string;
-  url: string;
-  keys: Record<string, string>;
-  program: string;
-  signal?: AbortSignal;
-}
 
 const CLAIM: RecordedVolumeClaim = {
   name: 'data',
@@ -39,13 +28,6 @@ const CLAIM: RecordedVolumeClaim = {
   volumeMode: 'Filesystem',
   accessModes: [],
 };
-
-const secondsSince = (startMs: number): number => (performance.now() - startMs) / 1000;
-
-function runRestic({ dir, url, keys, program, signal }: Repository, ...args: string[]): Promise<string> {
-  const env = { ...keys, RESTIC_REPOSITORY: url, HOME: dir, TMPDIR: dir, GOMAXPROCS: '2' };
-  return run(program, ['--no-cache', '--quiet', ...args], { env, signal });
-}
 
 async function timeBareRestic({ diskFiles }: HostVm, repository: Repository): Promise<number> {
   // qemu does not read from the page cache either.
@@ -56,7 +38,8 @@ async function timeBareRestic({ diskFiles }: HostVm, repository: Repository): Pr
 }
 
 /** Plays the controller between the VM's agent and the restic pod. */
-async function timeBackup(vm: HostVm, { dir, url, keys, program, signal }: Repository): Promise<BackupTime> {
+async function timeBackup(vm: HostVm, repository: Repository): Promise<BackupTime> {
+  const { dir, url, signal } = repository;
   const { name, uuid, network } = DEFINITION;
   const recorded = {
     namespace: 'default',
@@ -68,11 +51,7 @@ async function timeBackup(vm: HostVm, { dir, url, keys, program, signal }: Repos
     hasUserData: false,
   };
   const task: BackupTask = { kind: 'Backup', id: randomUUID(), url, record: { backup: name, vm: recorded } };
-  for (const [file, text] of Object.entries({ ...keys, [TASK_FILE]: JSON.stringify(task) }))
-    writeFileSync(join(dir, file), text);
-  const options = { program, directories: { secret: dir, podInfo: dir, temporary: dir, stage: dir } };
-  const args = [join(import.meta.dirname, 'restic-process.ts'), JSON.stringify(options)];
-  const pod = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const pod = startTask(repository, task);
   const firstSeenMs = new Map<string | undefined, number>();
   try {
     for await (const line of createInterface({ input: pod.stdout, signal })) {
@@ -93,25 +72,6 @@ async function timeBackup(vm: HostVm, { dir, url, keys, program, signal }: Repos
     throw new Error('The restic task ended without a result');
   } finally {
     pod.kill();
-  }
-}
-
-async function withRepository<T>(
-  parent: string,
-  { log, signal }: RunOptions,
-  use: (repository: Repository) => Promise<T>,
-): Promise<T> {
-  const { restic: program } = await buildBinaries(['restic'], log, { signal });
-  const dir = mkdtempSync(join(parent, 'repository-'));
-  const s3 = await startS3({ dir: join(dir, 's3'), log, signal });
-  try {
-    const keys = { ...s3.credentials, RESTIC_PASSWORD: randomUUID() };
-    const repository = { dir, url: s3.url('bench'), keys, program, signal };
-    await runRestic(repository, 'init');
-    return await use(repository);
-  } finally {
-    await s3.stop();
-    rmSync(dir, { recursive: true });
   }
 }
 

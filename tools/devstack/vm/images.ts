@@ -19,7 +19,11 @@ export const CACHED_VM_IMAGES: readonly CachedImage[] = [
   {
     name: VM_IMAGES.agent,
     definition: vmAgentImage,
-    sources: ['{apps/vm-agent,core,crds}/**', 'tools/devstack/binaries.ts', 'package-lock.json'],
+    sources: [
+      '{apps/agent-common,apps/restic,apps/vm-agent,core,crds}/**',
+      'tools/devstack/binaries.ts',
+      'package-lock.json',
+    ],
   },
   {
     name: VM_IMAGES.runtime,

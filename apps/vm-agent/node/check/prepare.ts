@@ -8,7 +8,7 @@ import {
   HOST_DEV,
 } from '../../../../core/compute-node/node-agent-settings.ts';
 import type { NodeReport } from '../../../../core/compute-node/protocol.ts';
-import { messageOf } from '../../failure.ts';
+import { messageOf } from '../../../agent-common/failure.ts';
 import { PRIVATE_NETWORK } from '../../network/addresses.ts';
 import { bridgeRules } from '../../network/bridge-rules.ts';
 import { networkArguments, newCard } from '../../network/card.ts';

@@ -1,9 +1,9 @@
 /** What the node check leaves for the node agent. */
 import { join } from 'node:path';
 import type { CpuSupport } from '../../../../core/compute-node/protocol.ts';
-import { messageOf } from '../../failure.ts';
+import { messageOf } from '../../../agent-common/failure.ts';
+import { log } from '../../../agent-common/log.ts';
 import { readShared } from '../../files.ts';
-import { log } from '../../log.ts';
 import { CPU_ANSWER_FILE, parseCpuSupport } from './cpu-support.ts';
 
 export const BRIDGE_ERROR_FILE = 'bridge.error';

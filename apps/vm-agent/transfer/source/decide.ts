@@ -1,5 +1,5 @@
 /** The source's state machine. It is pure. */
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import { HELPER_ID } from '../helper.ts';
 import type { Answer, Decision } from '../types.ts';
 import { findFailure, isMigrationActive, unreachable } from './failures.ts';

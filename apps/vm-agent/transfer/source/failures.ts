@@ -1,6 +1,6 @@
 /** Why a source that has not yielded gives up. */
 import { DISK_MISSING } from '../../../../core/compute-node/protocol.ts';
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import { HELPER_ID } from '../helper.ts';
 import type { SourceAttempt, SourceObservation, SourceQemu } from './types.ts';
 

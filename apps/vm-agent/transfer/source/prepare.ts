@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { basename, join } from 'node:path';
+import { AgentError } from '../../../agent-common/failure.ts';
 import { carryMedium } from '../../cdrom/boot-medium.ts';
 import { queryMedium } from '../../cdrom/drive.ts';
 import { inspectImage } from '../../disk/inspect.ts';
 import { findRootDisk } from '../../disk/root-disk.ts';
-import { VmError } from '../../failure.ts';
 import { VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { findLiveBlocker } from '../../qemu/live-blocker.ts';
 import { QmpRefusal } from '../../qemu/qmp.ts';
@@ -28,7 +28,7 @@ export async function chooseProcess(attempt: SourceAttempt, context: Context): P
   const { power, machine, directories } = context;
   if (power.boot) {
     const blocker = attempt.mode === 'Live' && findLiveBlocker(machine.launcher.readArguments(power.boot.id));
-    if (blocker) throw new VmError(blocker.reason, blocker.message);
+    if (blocker) throw new AgentError(blocker.reason, blocker.message);
     return { ...attempt, processId: power.boot.id };
   }
   const disk = findRootDisk(directories.state);
@@ -90,11 +90,11 @@ async function describeGuest(bootId: number, { machine, power }: Context): Promi
 /** Remembers the target, once it has shown that it has this attempt's keys. */
 export function meetTarget(attempt: SourceAttempt, { request }: Context): SourceAttempt {
   const { details, address = '' } = request?.transfer?.peer ?? {};
-  if (!isIP(address)) throw new VmError('InvalidPeer', "The target's pod has no IP address");
+  if (!isIP(address)) throw new AgentError('InvalidPeer', "The target's pod has no IP address");
   const target = { ...parseEndpoint(details), address };
   const met = { ...attempt, target, peerKey: target.publicKey };
   if (!isSigned(met, 'listening', target.signature))
-    throw new VmError(
+    throw new AgentError(
       'KeyMismatch',
       'The target has other keys than the source, as after a restart of a node. Try again',
     );
@@ -110,7 +110,7 @@ export async function connect(attempt: SourceAttempt, { machine, directories }: 
   await connectDrives(machine.qmp, attempt.drives!, address, nbdPort).catch((error) => {
     if (!(error instanceof QmpRefusal)) throw error;
     const { reason, message } = unreachable(attempt);
-    throw new VmError(reason, `${message} (${error.message})`);
+    throw new AgentError(reason, `${message} (${error.message})`);
   });
   await startMirrors(machine.qmp, attempt.drives!, attempt.diskBytes!);
   return enter(attempt, 'mirroring', Date.now());

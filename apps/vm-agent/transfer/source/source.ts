@@ -1,6 +1,6 @@
 /** Observes the source for its state machine, and performs its actions. */
 import type { PowerRequest } from '../../../../core/compute-node/protocol.ts';
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import { pendingRestart } from '../../power/decide.ts';
 import type { PowerState } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';

@@ -1,5 +1,5 @@
 /** Notices a copy that makes no progress, or that the guest outwrites. */
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import { HELPER_ID } from '../helper.ts';
 import type { MirrorJob, SourceAttempt, SourceQemu } from './types.ts';
 

@@ -1,7 +1,7 @@
 /** The state, the input and the output of the source's state machine. */
 import type { Consistency } from '../../../../core/compute-node/snapshot.ts';
 import type { TransferRequest } from '../../../../core/compute-node/transfer.ts';
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import type { PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { Drive, Endpoint } from '../details.ts';

@@ -2,10 +2,10 @@
 import { basename } from 'node:path';
 import { dataDiskPath } from '../../../../core/compute-node/pod/layout.ts';
 import type { DataDisk } from '../../../../core/compute-node/protocol.ts';
+import { AgentError } from '../../../agent-common/failure.ts';
 import { checkDisk } from '../../disk/check.ts';
 import { diskField, type PreparedDisk, preparedDevice } from '../../disk/data-disks.ts';
 import { findRootDisk, type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
-import { VmError } from '../../failure.ts';
 import type { GuestDataDisk } from '../../qemu/data-disks.ts';
 import { NO_DIRECT_IO } from '../../qemu/live-blocker.ts';
 
@@ -18,7 +18,7 @@ export interface TargetDisks {
   parent: string;
 }
 
-/** For a live migration, in the guest's order. @throws VmError that names the disk. */
+/** For a live migration, in the guest's order. @throws AgentError that names the disk. */
 export async function findGuestDisks(
   guestDisks: readonly GuestDataDisk[],
   target: TargetDisks,
@@ -27,7 +27,7 @@ export async function findGuestDisks(
   for (const [index, { name, file }] of guestDisks.entries()) {
     const disk = target.mounted.find((each) => each.name === name && each.claimName === target.claims[index]);
     if (disk?.volumeMode !== (file === undefined ? 'Block' : 'Filesystem'))
-      throw new VmError(
+      throw new AgentError(
         'MachineMismatch',
         `${diskField(name)}: the target's pod lacks the claim that the guest uses. Move the VM with a restart`,
       );
@@ -36,7 +36,7 @@ export async function findGuestDisks(
   return found;
 }
 
-/** For a migration with a reboot, which would otherwise shut down a guest that cannot boot here. @throws VmError */
+/** For a migration with a reboot, which would otherwise shut down a guest that cannot boot here. @throws AgentError */
 export function requireGuestDisks({ mounted, claims, parent }: TargetDisks): void {
   for (const disk of mounted)
     if (disk.volumeMode === 'Filesystem' && claims.includes(disk.claimName)) findFile(disk, parent);
@@ -47,7 +47,7 @@ async function findForQemu(disk: DataDisk, parent: string, fileName: string): Pr
   const file = findFile(disk, parent, fileName);
   await checkDisk(file, field, true);
   if (!supportsDirectIo(file))
-    throw new VmError(
+    throw new AgentError(
       NO_DIRECT_IO,
       `${field}: the target cannot open the disk with direct I/O, and could read stale data. Choose another node, or move the VM with a restart`,
     );
@@ -57,7 +57,7 @@ async function findForQemu(disk: DataDisk, parent: string, fileName: string): Pr
 function findFile({ name, claimName }: DataDisk, parent: string, fileName?: string): RootDisk {
   const file = findRootDisk(dataDiskPath(name, parent));
   if (file !== undefined && (fileName === undefined || basename(file.path) === fileName)) return file;
-  throw new VmError(
+  throw new AgentError(
     'DiskNotShared',
     `${diskField(name)}: on the target, claim ${claimName} does not have the guest's disk. Its volume must show the same files on every node`,
   );

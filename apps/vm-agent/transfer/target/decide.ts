@@ -6,7 +6,7 @@ import {
   type TransferRequest,
   type TransferState,
 } from '../../../../core/compute-node/transfer.ts';
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import type { DiskObservation, PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { Offer } from '../details.ts';

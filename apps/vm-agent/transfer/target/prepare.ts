@@ -1,10 +1,10 @@
 /** Creates the target's files, and queues the qemu that receives into them. */
 import { rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { AgentError } from '../../../agent-common/failure.ts';
 import { cdromArguments } from '../../cdrom/drive.ts';
 import type { PreparedDisk } from '../../disk/data-disks.ts';
 import { type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
-import { VmError } from '../../failure.ts';
 import { guestAgentArguments } from '../../guest-agent/port.ts';
 import { networkArguments } from '../../network/card.ts';
 import { runProgram } from '../../network/run-program.ts';
@@ -34,14 +34,14 @@ export async function prepare(attempt: TargetAttempt, record: DiskRecord, contex
   const offer = parseOffer(request?.transfer?.peer?.details);
   const { bytes, live } = offer;
   if ((attempt.mode === 'Live') !== (live !== undefined) || (attempt.mode === 'Copy') !== (offer.move === undefined))
-    throw new VmError('InvalidPeer', `The source is not in mode ${attempt.mode}`);
+    throw new AgentError('InvalidPeer', `The source is not in mode ${attempt.mode}`);
   const claims = offer.move?.power.dataDisks ?? [];
   const targetDisks = { mounted: definition.dataDisks ?? [], claims, parent: directories.dataDisks };
   if (attempt.mode === 'Restart') requireGuestDisks(targetDisks);
   const dataDisks = await findGuestDisks(live?.hardware.dataDisks ?? [], targetDisks);
   await record.createIncoming(attempt.id);
   const shortage = findShortage(measureSpace(directories.state), offer.allocatedBytes);
-  if (shortage) throw new VmError(shortage.reason, shortage.message!);
+  if (shortage) throw new AgentError(shortage.reason, shortage.message!);
   const disk = { path: record.incomingPath(attempt.id), format: offer.format };
   if (disk.format === 'raw') await truncate(disk.path, bytes.root);
   else await runProgram('qemu-img', ['create', '-q', '-f', 'qcow2', disk.path, String(bytes.root)]);
@@ -113,5 +113,5 @@ async function guestArguments(
   ].flat();
 }
 
-export const mismatch = (reason: string, problem: string): VmError =>
-  new VmError(reason, `${problem}. Choose another node, or move the VM with a restart`);
+export const mismatch = (reason: string, problem: string): AgentError =>
+  new AgentError(reason, `${problem}. Choose another node, or move the VM with a restart`);

@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { AGENT_PORT, RESERVED_PORTS } from '../../../../core/compute-node/pod-network.ts';
-import { messageOf, VmError } from '../../failure.ts';
+import { AgentError, messageOf } from '../../../agent-common/failure.ts';
 import { configDrivePath } from '../../qemu/arguments.ts';
 import type { QmpClient } from '../../qemu/qmp.ts';
 import { drivesOf, type Endpoint, type Offer } from '../details.ts';
@@ -75,7 +75,8 @@ async function pin(bootId: number, { machine, definition, power }: Context): Pro
   const cpus = definition.numa?.pinnedCPUs;
   const result = machine.launcher.pinResult(bootId);
   if (!cpus || result === 'pinned') return true;
-  if (result === 'failed') throw new VmError('NumaNoFit', `spec.numa.pinCPUs: the pod may not use all of CPUs ${cpus}`);
+  if (result === 'failed')
+    throw new AgentError('NumaNoFit', `spec.numa.pinCPUs: the pod may not use all of CPUs ${cpus}`);
   await machine.perform('pin', bootId, definition, power);
   return false;
 }

@@ -1,7 +1,7 @@
 /** Keeps a copy from filling the target's file system, which would pause the other guests on it. */
 import { statfsSync } from 'node:fs';
+import type { Cause } from '../../../agent-common/failure.ts';
 import { GIB } from '../../disk/root-disk.ts';
-import type { Cause } from '../../failure.ts';
 
 export interface Space {
   freeBytes: number;

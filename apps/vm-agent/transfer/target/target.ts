@@ -1,5 +1,5 @@
 /** Observes the target for its state machine, and performs its actions. */
-import type { Cause } from '../../failure.ts';
+import type { Cause } from '../../../agent-common/failure.ts';
 import type { Summary } from '../../power/summarize.ts';
 import type { DiskRecord } from '../disk-record.ts';
 import { HELPER_ID, killProcess } from '../helper.ts';

@@ -1,16 +1,18 @@
 /** The `WorldRestore` task. It takes no lock, so it works with read-only keys. */
 import { execFile } from 'node:child_process';
-import { chmod, lstat, readdir, rmdir, unlink } from 'node:fs/promises';
+import { chmod, chown, lstat, readdir, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { WorldRestoreTask } from '../../../core/restic/protocol.ts';
 import { LOST_AND_FOUND, WORLD_FOLDER } from '../../../core/restic/record.ts';
-import { VmError } from '../failure.ts';
-import type { TaskContext } from './context.ts';
-import { mismatch, readRecord } from './record.ts';
-import { readAgain } from './repository.ts';
-import { EXIT, errorOf, type ResticResult } from './restic.ts';
-import { isFull } from './space.ts';
+import { parseJson } from '../../../core/util/parse-json.ts';
+import { AgentError, messageOf } from '../../agent-common/failure.ts';
+import { log } from '../../agent-common/log.ts';
+import type { TaskContext } from '../context.ts';
+import { mismatch, readRecord } from '../record.ts';
+import { readAgain } from '../repository.ts';
+import { EXIT, errorOf, type ResticResult } from '../restic.ts';
+import { isFull } from '../space.ts';
 
 export async function restoreWorld({ snapshot }: WorldRestoreTask, context: TaskContext): Promise<void> {
   const { restic, directories, signal } = context;
@@ -24,13 +26,14 @@ export async function restoreWorld({ snapshot }: WorldRestoreTask, context: Task
     result = await download(snapshot, world, context);
   }
   if (result.code === EXIT.failed && (await isFull(world)))
-    throw new VmError('NoSpace', "The claim has no space for the files of the backup. Raise the claim's size");
+    throw new AgentError('NoSpace', "The claim has no space for the files of the backup. Raise the claim's size");
   if (result.code !== EXIT.ok) throw errorOf(result, 'RestoreFailed');
+  await restoreRootFolder(snapshot, world, context);
   // restic leaves the files in the page cache.
   await promisify(execFile)('sync', ['--file-system', world], { signal });
 }
 
-/** Leaves the volume's root folder as it is, which often belongs to another user. */
+/** Leaves out the volume's root folder, because restic would fail if that belongs to another user. */
 function download(snapshot: string, world: string, { restic, reporter }: TaskContext): Promise<ResticResult> {
   // `always` compares the content of each file. The other extended attributes include the SELinux label of a pod.
   const flags = [
@@ -47,6 +50,25 @@ function download(snapshot: string, world: string, { restic, reporter }: TaskCon
       if (total_bytes > 0) reporter.setProgress(percent_done * total_bytes, total_bytes);
     },
   });
+}
+
+/** Go's `FileMode` has the setgid and sticky bits in other places. */
+const toUnixMode = (mode: number): number =>
+  (mode & 0o777) | (mode & (1 << 22) && 0o2000) | (mode & (1 << 20) && 0o1000);
+
+/** As far as the user may. A game that drops its privileges could not write to the root folder of a new volume. */
+async function restoreRootFolder(snapshot: string, world: string, { restic }: TaskContext): Promise<void> {
+  const folder = (await restic.run(['ls', '--no-lock', snapshot, '/']))
+    .split('\n')
+    .map((line) => parseJson<{ path?: string; uid: number; gid: number; mode: number }>(line))
+    .find((entry) => entry?.path === `/${WORLD_FOLDER}`);
+  if (!folder) throw mismatch(snapshot, `has no folder ${WORLD_FOLDER}`);
+  try {
+    await chown(world, folder.uid, folder.gid);
+    await chmod(world, toUnixMode(folder.mode));
+  } catch (error) {
+    log("the volume's root folder keeps its owner and mode", { error: messageOf(error) });
+  }
 }
 
 /** Also empties read-only folders. It skips what it may not remove, which restic then reports. Names are bytes. */

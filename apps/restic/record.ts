@@ -1,5 +1,5 @@
 /** Reads the record of a snapshot. Anyone with the repository's keys can have written it. */
-import type { ListedSnapshot } from '../../../core/restic/protocol.ts';
+import type { ListedSnapshot } from '../../core/restic/protocol.ts';
 import {
   dataDiskFile,
   RECORD_FILE,
@@ -8,9 +8,9 @@ import {
   type SnapshotRecord,
   UEFI_FILE,
   type WorldRecord,
-} from '../../../core/restic/record.ts';
-import { parseJson } from '../../../core/util/parse-json.ts';
-import { VmError } from '../failure.ts';
+} from '../../core/restic/record.ts';
+import { parseJson } from '../../core/util/parse-json.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import { dumpFile, hasMetBadData, readAgain, shortId } from './repository.ts';
 import type { Restic } from './restic.ts';
 
@@ -61,8 +61,8 @@ const describesVm = ({ vm, files, userData = '' }: SnapshotRecord): boolean =>
   files.every(({ virtualBytes }) => Number.isSafeInteger(virtualBytes)) &&
   findMismatchedDisks({ vm, files }).length === 0;
 
-export const mismatch = (snapshot: string, problem: string): VmError =>
-  new VmError('SnapshotMismatch', `Snapshot ${shortId(snapshot)} ${problem}`);
+export const mismatch = (snapshot: string, problem: string): AgentError =>
+  new AgentError('SnapshotMismatch', `Snapshot ${shortId(snapshot)} ${problem}`);
 
 export async function readRecord(restic: Restic, snapshot: string): Promise<AnyRecord> {
   const result = await dumpFile(restic, snapshot, RECORD_FILE, MAX_RECORD_FILE_BYTES);
@@ -71,7 +71,7 @@ export async function readRecord(restic: Restic, snapshot: string): Promise<AnyR
     : result.stdout;
   const record = parseRecord(text);
   if (record) return record;
-  throw new VmError(
+  throw new AgentError(
     'InvalidRecord',
     `${RECORD_FILE} of snapshot ${shortId(snapshot)} is invalid, or of a later release`,
   );

@@ -4,9 +4,9 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
-import { SESSION_TOKEN_KEY, secretKeysOf } from '../../../core/restic/protocol.ts';
-import { VmError } from '../failure.ts';
+import { RESTIC_ACCOUNT } from '../../core/restic/names.ts';
+import { SESSION_TOKEN_KEY, secretKeysOf } from '../../core/restic/protocol.ts';
+import { AgentError } from '../agent-common/failure.ts';
 
 export interface Credentials {
   environment: NodeJS.ProcessEnv;
@@ -20,7 +20,7 @@ const IDENTITIES = [
   ['AWS_ROLE_ARN', 'AWS_WEB_IDENTITY_TOKEN_FILE'],
 ];
 
-/** `directory` has a file for each key of the Secret. @throws VmError if something is missing. */
+/** `directory` has a file for each key of the Secret. @throws AgentError if something is missing. */
 export function readCredentials(
   directory: string,
   workloadIdentity: boolean | undefined,
@@ -32,7 +32,7 @@ export function readCredentials(
   const { required, optional } = secretKeysOf({ workloadIdentity });
   const missing = required.filter((key) => !read(key));
   if (missing.length > 0)
-    throw new VmError('SecretNotFound', `The Secret of spec.secretName has no value for ${missing.join(', ')}`);
+    throw new AgentError('SecretNotFound', `The Secret of spec.secretName has no value for ${missing.join(', ')}`);
   const { 'ca.crt': authorities, ...variables } = Object.fromEntries(
     [...required, ...optional].map((key) => [key, read(key)]),
   );
@@ -51,7 +51,7 @@ export function readCredentials(
 function findIdentity(podEnvironment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const names = IDENTITIES.find((identity) => identity.every((name) => podEnvironment[name]));
   if (names === undefined)
-    throw new VmError(
+    throw new AgentError(
       'IdentityNotFound',
       `spec.workloadIdentity: the restic pod got no identity. Give ServiceAccount ${RESTIC_ACCOUNT} in the pod's namespace and cluster the annotation eks.amazonaws.com/role-arn, or an EKS Pod Identity association`,
     );

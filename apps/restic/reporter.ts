@@ -1,8 +1,8 @@
 /** Publishes the reports of a task. The work goes on while the API server is unavailable. */
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { ResticReport } from '../../../core/restic/protocol.ts';
-import { BackgroundWriter } from '../background-writer.ts';
+import type { ResticReport } from '../../core/restic/protocol.ts';
+import { BackgroundWriter } from '../agent-common/background-writer.ts';
 
 /** Each report adds events to a workflow's history, so a state has at most 20 of progress, however long it lasts. */
 const PROGRESS_STEP = 0.05;

@@ -15,12 +15,12 @@ import {
   WORLD_TAG,
   type WorldRecord,
 } from '../../../core/restic/record.ts';
-import { hasCode, VmError } from '../failure.ts';
-import type { TaskContext } from './context.ts';
-import { blameIndex, lockFlagOf, readBack, repositoryDamaged, timeFlag } from './draft.ts';
-import { parseRecord, toListed } from './record.ts';
-import { DRAFT, listSnapshots } from './repository.ts';
-import { EXIT, type ResticMessage, type ResticResult } from './restic.ts';
+import { AgentError, hasCode } from '../../agent-common/failure.ts';
+import type { TaskContext } from '../context.ts';
+import { blameIndex, lockFlagOf, readBack, repositoryDamaged, timeFlag } from '../draft.ts';
+import { parseRecord, toListed } from '../record.ts';
+import { DRAFT, listSnapshots } from '../repository.ts';
+import { EXIT, type ResticMessage, type ResticResult } from '../restic.ts';
 
 interface Pass {
   result: ResticResult;
@@ -31,39 +31,45 @@ interface Pass {
 
 /** A pass also fails for a file that the game replaces at that instant. The next one reads only what has changed since. */
 const MAX_PASSES = 8;
+/** Reading this much back is faster than the two runs of restic that single out the changes. */
+const SMALL = { files: 32, bytes: 32 * 2 ** 20 };
 
 export async function backUpWorld(task: WorldBackupTask, context: TaskContext): Promise<ListedSnapshot> {
-  const { restic, reporter, directories } = context;
-  // The backup reports any lock that is left.
-  const unlocked = restic.attempt(['unlock']).catch(() => {});
+  const { reporter, directories } = context;
   const takenAt = new Date().toISOString();
   const record: WorldRecord = { ...task.record, version: RECORD_VERSION, attempt: task.id, takenAt };
   const text = JSON.stringify(record, undefined, 2);
   if (!parseRecord(text))
-    throw new VmError('InvalidRecord', "The claim's labels are too large for the record of a backup");
+    throw new AgentError('InvalidRecord', "The claim's labels are too large for the record of a backup");
   await writeFile(join(directories.temporary, RECORD_FILE), text, { mode: 0o600 });
   // restic would skip an absent folder.
   await stat(join(directories.temporary, WORLD_FOLDER));
-  const draft = await storeDraft(record, task.parent, context).finally(() => unlocked);
-  const changes = task.trustsParent && task.parent ? await storeChanges(task.parent, draft, context) : undefined;
+  const { draft, isSmall } = await storeDraft(record, task.parent, context);
+  const changes =
+    task.trustsParent && task.parent && !isSmall ? await storeChanges(task.parent, draft, context) : undefined;
   reporter.set({ state: 'running' });
   const damage = await readBack(changes ?? draft, context);
   if (damage !== undefined) throw reportDamage(damage, context);
   return toListed(await publish(draft, record, context), record);
 }
 
-function reportDamage(damage: string, { reporter }: TaskContext): VmError {
+function reportDamage(damage: string, { reporter }: TaskContext): AgentError {
   reporter.set({ state: 'running', hasMetDamage: true });
   return repositoryDamaged(damage);
 }
 
 /** Returns the ID of a draft for which restic has reported no error. */
-async function storeDraft(record: WorldRecord, parent: string | undefined, context: TaskContext): Promise<string> {
+async function storeDraft(
+  record: WorldRecord,
+  parent: string | undefined,
+  context: TaskContext,
+): Promise<{ draft: string; isSmall: boolean }> {
   const args = [`--tag=${snapshotTags(record).join(',')}`, timeFlag(record.takenAt), RECORD_FILE, WORLD_FOLDER];
   for (let passes = 1; ; passes++) {
     const { result, summary, failure } = await runPass([parent ? `--parent=${parent}` : '--force', ...args], context);
-    const id = summary?.snapshot_id;
-    if (result.code === EXIT.ok && id !== undefined) return id;
+    const { snapshot_id: id, total_files_processed: files = 0, total_bytes_processed: bytes = 0 } = summary ?? {};
+    if (result.code === EXIT.ok && id !== undefined)
+      return { draft: id, isSmall: files <= SMALL.files && bytes <= SMALL.bytes };
     if (result.code === EXIT.incomplete) {
       if (passes >= MAX_PASSES || (await isDenied(failure?.path))) throw unreadable(failure, result, context);
       // restic also blames a file for damage in the parent, so the last pass has none.
@@ -73,12 +79,20 @@ async function storeDraft(record: WorldRecord, parent: string | undefined, conte
   }
 }
 
+/** Each run of restic adds half a second to the downtime, so stale locks are removed only when one is in the way. */
 async function runPass(args: string[], context: TaskContext): Promise<Pass> {
+  const pass = await runBackup(args, context);
+  if (pass.result.code !== EXIT.locked) return pass;
+  await context.restic.attempt(['unlock']);
+  return runBackup([lockFlagOf(context), ...args], context);
+}
+
+async function runBackup(args: string[], context: TaskContext): Promise<Pass> {
   const { restic, reporter, directories } = context;
   const exclude = `--exclude=${join(directories.temporary, WORLD_FOLDER, LOST_AND_FOUND)}`;
   let summary: Pass['summary'];
   let failure: Pass['failure'];
-  const result = await restic.attempt(['backup', lockFlagOf(context), `--host=${DRAFT}`, exclude, ...args], {
+  const result = await restic.attempt(['backup', `--host=${DRAFT}`, exclude, ...args], {
     onMessage(message) {
       const { message_type, percent_done = 0, total_bytes = 0 } = message;
       if (message_type === 'status' && total_bytes > 0) reporter.setProgress(percent_done * total_bytes, total_bytes);
@@ -94,11 +108,11 @@ async function runPass(args: string[], context: TaskContext): Promise<Pass> {
 const isDenied = async (path: string | undefined): Promise<boolean> =>
   path !== undefined && hasCode(await access(path, constants.R_OK).catch((error: unknown) => error), 'EACCES');
 
-function unreadable(failure: Pass['failure'], { errors }: ResticResult, { directories }: TaskContext): VmError {
+function unreadable(failure: Pass['failure'], { errors }: ResticResult, { directories }: TaskContext): AgentError {
   const file = failure
     ? JSON.stringify(`/${relative(join(directories.temporary, WORLD_FOLDER), failure.path)}`)
     : 'A file';
-  return new VmError(
+  return new AgentError(
     'FilesUnreadable',
     `${file} of the claim cannot be read as user ${process.getuid?.()}. Make it readable for that user, or set runAsUser in the server's securityContext to the file's owner: ${failure?.error ?? errors}`,
   );
@@ -134,5 +148,5 @@ async function publish(draft: string, { world }: WorldRecord, context: TaskConte
   await context.restic.run(['rewrite', lockFlagOf(context), `--new-host=${host}`, draft]);
   const published = (await listSnapshots(context.restic, `--host=${host}`)).find(({ original }) => original === draft);
   if (published) return published.id;
-  throw new VmError('ResticFailed', 'Another program has removed the snapshot before the backup was complete');
+  throw new AgentError('ResticFailed', 'Another program has removed the snapshot before the backup was complete');
 }

@@ -1,7 +1,7 @@
 /** Opens a repository and reads from it. Reads take no lock, so they work with read-only keys and despite a stale lock. */
-import { DAMAGED, type ResticTask } from '../../../core/restic/protocol.ts';
-import { SNAPSHOT_TAG, WORLD_TAG } from '../../../core/restic/record.ts';
-import { VmError } from '../failure.ts';
+import { DAMAGED, type ResticTask } from '../../core/restic/protocol.ts';
+import { SNAPSHOT_TAG, WORLD_TAG } from '../../core/restic/record.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import { unreachable } from './bucket-errors.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
 
@@ -51,7 +51,7 @@ export async function openRepository(restic: Restic, task: ResticTask): Promise<
   if (result.code !== EXIT.ok) throw errorOf(result);
   const { id } = JSON.parse(result.stdout) as { id: string };
   if (task.repositoryId !== undefined && id !== task.repositoryId)
-    throw new VmError(
+    throw new AgentError(
       'RepositoryChanged',
       `The repository's spec.url leads to restic repository ${shortId(id)}, but led to ${shortId(task.repositoryId)} before`,
     );
@@ -93,7 +93,7 @@ export function firstOfEachVm(snapshots: readonly Snapshot[]): Snapshot[] {
   return [...Map.groupBy(snapshots, vmOf).values()].map(([first]) => first!);
 }
 
-/** For a command that only reads. Returns whether it met data that it cannot use. @throws VmError for other failures. */
+/** For a command that only reads. Returns whether it met data that it cannot use. @throws AgentError for other failures. */
 export function hasMetBadData(result: ResticResult): boolean {
   if (result.code === EXIT.ok) return false;
   if (result.code !== EXIT.failed) throw errorOf(result);
@@ -114,13 +114,13 @@ export const dumpFile = (restic: Restic, snapshot: string, file: string, maxByte
 
 /**
  * Reads a file again after a failure, without writing to any volume.
- * @throws VmError with `DAMAGED` if that fails too, although the snapshot exists and the bucket serves data.
+ * @throws AgentError with `DAMAGED` if that fails too, although the snapshot exists and the bucket serves data.
  */
 export async function readAgain(restic: Restic, snapshot: string, file: string, maxBytes: number): Promise<string> {
   const result = await dumpFile(restic, snapshot, file, maxBytes);
   if (!hasMetBadData(result)) return result.stdout;
   if (!(await listIds(restic, 'snapshots')).includes(snapshot))
-    throw new VmError('SnapshotMissing', `The repository has no snapshot ${shortId(snapshot)}`);
+    throw new AgentError('SnapshotMissing', `The repository has no snapshot ${shortId(snapshot)}`);
   await confirmAccess(restic);
-  throw new VmError(DAMAGED, `${file} of snapshot ${shortId(snapshot)} is damaged: ${result.errors}`);
+  throw new AgentError(DAMAGED, `${file} of snapshot ${shortId(snapshot)} is damaged: ${result.errors}`);
 }

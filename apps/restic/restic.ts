@@ -4,11 +4,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { ResticDirectories } from '../../../core/restic/protocol.ts';
-import { parseJson } from '../../../core/util/parse-json.ts';
-import { truncateText } from '../../../core/util/truncate.ts';
-import { VmError } from '../failure.ts';
-import { log } from '../log.ts';
+import type { ResticDirectories } from '../../core/restic/protocol.ts';
+import { parseJson } from '../../core/util/parse-json.ts';
+import { truncateText } from '../../core/util/truncate.ts';
+import { AgentError } from '../agent-common/failure.ts';
+import { log } from '../agent-common/log.ts';
 import { bucketFull, explainRefusal, isBucketFull, unreachable } from './bucket-errors.ts';
 import type { Credentials } from './credentials.ts';
 import { countTransferredBytes, type TimeLimits, watchProgress } from './stall.ts';
@@ -31,6 +31,8 @@ export interface ResticMessage {
   percent_done?: number;
   total_bytes?: number;
   snapshot_id?: string;
+  total_files_processed?: number;
+  total_bytes_processed?: number;
   files_new?: number;
   files_changed?: number;
   /** The file that an error is about. */
@@ -66,19 +68,19 @@ export const EXIT = { ok: 0, failed: 1, incomplete: 3, noRepository: 10, locked:
 /** Within the pod's grace period. restic cannot remove its lock from a hung bucket, and would try for a minute. */
 const KILL_AFTER_MS = 7000;
 
-export function errorOf({ command, code, errors }: ResticResult, reason = 'ResticFailed'): VmError {
+export function errorOf({ command, code, errors }: ResticResult, reason = 'ResticFailed'): AgentError {
   switch (code) {
     case EXIT.noRepository:
-      return new VmError('RepositoryNotFound', "There is no restic repository at the repository's spec.url");
+      return new AgentError('RepositoryNotFound', "There is no restic repository at the repository's spec.url");
     case EXIT.locked:
-      return new VmError('RepositoryLocked', `Another restic process has locked the repository: ${errors}`);
+      return new AgentError('RepositoryLocked', `Another restic process has locked the repository: ${errors}`);
     case EXIT.wrongPassword:
-      return new VmError(
+      return new AgentError(
         'WrongPassword',
         'RESTIC_PASSWORD in the Secret of spec.secretName does not open the repository',
       );
     default:
-      return new VmError(reason, `restic ${command} exited with code ${code}: ${errors}`);
+      return new AgentError(reason, `restic ${command} exited with code ${code}: ${errors}`);
   }
 }
 
@@ -102,14 +104,14 @@ export class Restic {
     };
   }
 
-  /** Returns the output. @throws VmError unless restic succeeds. */
+  /** Returns the output. @throws AgentError unless restic succeeds. */
   async run(args: string[], options?: CallOptions): Promise<string> {
     const result = await this.attempt(args, options);
     if (result.code !== EXIT.ok) throw errorOf(result);
     return result.stdout;
   }
 
-  /** Returns any exit code. @throws VmError if restic stalls, is interrupted or is killed, or if the bucket is full. */
+  /** Returns any exit code. @throws AgentError if restic stalls, is interrupted or is killed, or if the bucket is full. */
   async attempt(args: string[], options: CallOptions = {}): Promise<ResticResult> {
     const { program, virtualHostedStyle, directories, limits, signal } = this.#options;
     const { cwd = directories.temporary, limit = 'stallMs' } = options;
@@ -150,10 +152,10 @@ export class Restic {
       if (limit === 'openMs') throw unreachable(errorsBeforeEnd);
       const details =
         explainRefusal(errorsBeforeEnd) ?? (errorsBeforeEnd || 'the bucket or the volume does not answer');
-      throw new VmError('Stalled', `restic ${command} made no progress for ${limits.stallMs / 1000} s: ${details}`);
+      throw new AgentError('Stalled', `restic ${command} made no progress for ${limits.stallMs / 1000} s: ${details}`);
     }
     if (code === null)
-      throw new VmError('ResticFailed', `restic ${command} was ended by ${killedBy}. It may lack memory`);
+      throw new AgentError('ResticFailed', `restic ${command} was ended by ${killedBy}. It may lack memory`);
     return { command, code, stdout: readOutput(), ...readErrors() };
   }
 

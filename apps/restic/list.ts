@@ -1,6 +1,6 @@
 /** The `List` task: compares the repository's snapshots with those that the cluster knows. */
-import { type Listing, type ListTask, MAX_REPORT_BYTES } from '../../../core/restic/protocol.ts';
-import { RECORD_FILE } from '../../../core/restic/record.ts';
+import { type Listing, type ListTask, MAX_REPORT_BYTES } from '../../core/restic/protocol.ts';
+import { RECORD_FILE } from '../../core/restic/record.ts';
 import type { TaskContext } from './context.ts';
 import { maintain } from './maintenance.ts';
 import { jsonBytes, MAX_RECORD_FILE_BYTES, parseRecord, toListed } from './record.ts';

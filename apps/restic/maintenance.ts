@@ -1,12 +1,12 @@
 /** Removes stale locks, verifies, applies retention and frees space, in that order. */
 
-import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../../core/restic/protocol.ts';
-import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../../core/restic/record.ts';
-import { listExpired } from '../../../core/restic/retention.ts';
-import { parseJson } from '../../../core/util/parse-json.ts';
-import { truncateList } from '../../../core/util/truncate.ts';
-import { causeOf, messageOf, VmError } from '../failure.ts';
-import { isOwnWithoutTag } from '../old-formats.ts';
+import { isOwnWithoutTag } from '../../core/restic/old-formats.ts';
+import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../core/restic/protocol.ts';
+import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../core/restic/record.ts';
+import { listExpired } from '../../core/restic/retention.ts';
+import { parseJson } from '../../core/util/parse-json.ts';
+import { truncateList } from '../../core/util/truncate.ts';
+import { AgentError, causeOf, messageOf } from '../agent-common/failure.ts';
 import type { TaskContext } from './context.ts';
 import { prune } from './prune.ts';
 import { firstOfEachVm, lacksFiles, listDrafts, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
@@ -119,7 +119,7 @@ async function forget(restic: Restic, ids: string[]): Promise<string[]> {
   // restic succeeds even if it can neither load nor delete a snapshot.
   const left = await findPresent();
   if (left.length === 0) return present;
-  throw new VmError(
+  throw new AgentError(
     'ForgetFailed',
     `restic did not remove snapshots ${truncateList(left, 5, shortId)}: ${result.errors}`,
   );
@@ -127,7 +127,7 @@ async function forget(restic: Restic, ids: string[]): Promise<string[]> {
 
 async function pruneUnlessDamaged(restic: Restic, damaged: string[]): Promise<void> {
   if (damaged.length > 0)
-    throw new VmError(
+    throw new AgentError(
       'PruneFailed',
       `restic frees no space while snapshots are damaged: ${truncateList(damaged, 5, shortId)}. Remove their backups with holdfast forget`,
     );

@@ -5,8 +5,8 @@
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { parseJson } from '../../../core/util/parse-json.ts';
-import { VmError } from '../failure.ts';
+import { parseJson } from '../../core/util/parse-json.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import type { TaskContext } from './context.ts';
 import { confirmAccess, hasMetBadData, readInventory } from './repository.ts';
 import { EXIT, errorOf, type Restic } from './restic.ts';
@@ -28,13 +28,13 @@ interface Findings {
 /** restic saves a copy of each pack that it repairs, of about 16 MiB. */
 const PACKS_PER_REPAIR = 32;
 
-const unexplained = ({ errors }: Findings): VmError =>
-  new VmError(
+const unexplained = ({ errors }: Findings): AgentError =>
+  new AgentError(
     'VerificationFailed',
     `The repository has errors that could affect any backup. Run restic check --read-data: ${errors}`,
   );
 
-/** Reads back all data. Returns the damaged snapshots. @throws VmError if others could be damaged too. */
+/** Reads back all data. Returns the damaged snapshots. @throws AgentError if others could be damaged too. */
 export async function verify(context: TaskContext): Promise<string[]> {
   const structure = await repairStructure(context);
   const data = await check(context.restic, '--read-data');

@@ -2,7 +2,7 @@
  * Frees the space of unused data, also in a full bucket. restic copies what is still used out of partly used packs before
  * it deletes any pack, so a plain `restic prune` needs free space first.
  */
-import { VmError } from '../failure.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import { BUCKET_FULL } from './bucket-errors.ts';
 import { EXIT, errorOf, type Restic } from './restic.ts';
 
@@ -22,12 +22,12 @@ export async function prune(restic: Restic): Promise<void> {
 }
 
 /** If the copies do not fit, deletes them and returns the error. */
-async function tryPrune(restic: Restic, ...flags: string[]): Promise<VmError | undefined> {
+async function tryPrune(restic: Restic, ...flags: string[]): Promise<AgentError | undefined> {
   try {
     await runPrune(restic, ...flags);
     return undefined;
   } catch (error) {
-    if (!(error instanceof VmError) || error.reason !== BUCKET_FULL) throw error;
+    if (!(error instanceof AgentError) || error.reason !== BUCKET_FULL) throw error;
     await runPrune(restic, WITHOUT_COPIES);
     return error;
   }

@@ -1,4 +1,4 @@
-/** Errors that are reported in the ComputeNode's status. */
+/** Errors that are reported in an object's status. */
 
 export interface Cause {
   /** In CamelCase. */
@@ -6,7 +6,7 @@ export interface Cause {
   message?: string;
 }
 
-export class VmError extends Error {
+export class AgentError extends Error {
   readonly reason: string;
 
   constructor(reason: string, message: string) {
@@ -21,7 +21,7 @@ export const hasCode = (error: unknown, ...codes: string[]): boolean =>
   error instanceof Error && 'code' in error && codes.includes(String(error.code));
 
 export const causeOf = (error: unknown, defaultReason: string): Cause => ({
-  reason: error instanceof VmError ? error.reason : defaultReason,
+  reason: error instanceof AgentError ? error.reason : defaultReason,
   message: messageOf(error),
 });
 

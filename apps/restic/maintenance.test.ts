@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clusterTag, SNAPSHOT_TAG, scheduleTag, uuidTag } from '../../../core/restic/record.ts';
+import { clusterTag, SNAPSHOT_TAG, scheduleTag, uuidTag } from '../../core/restic/record.ts';
 import type { TaskContext } from './context.ts';
 import { maintain } from './maintenance.ts';
 import { EXIT } from './restic.ts';

@@ -2,8 +2,8 @@
  * Explains why a bucket cannot be used. restic has one exit code for all of this, and prints the provider's message without
  * its error code. This is the only file that decides by those words. An unknown message is quoted with general advice.
  */
-import { RESTIC_ACCOUNT } from '../../../core/restic/names.ts';
-import { VmError } from '../failure.ts';
+import { RESTIC_ACCOUNT } from '../../core/restic/names.ts';
+import { AgentError } from '../agent-common/failure.ts';
 
 export const BUCKET_FULL = 'BucketFull';
 
@@ -51,18 +51,21 @@ export function explainRefusal(errors: string): string | undefined {
 export const isBucketFull = (errors: string): boolean => FULL.test(errors);
 
 /** `errors` are restic's, and empty if it has printed none. */
-export function unreachable(errors: string): VmError {
+export function unreachable(errors: string): AgentError {
   const general =
     errors === '' || NO_CONNECTION.test(errors)
       ? "The bucket's server cannot be reached. Check the repository's spec.url, the network and NetworkPolicies"
       : `The bucket cannot be read. Check the repository's spec.url, the keys ${IN_SECRET}, and the network`;
   const message = explainRefusal(errors) ?? `${general}: ${errors || 'the server does not answer'}`;
-  return new VmError('RepositoryUnreachable', message);
+  return new AgentError('RepositoryUnreachable', message);
 }
 
-export function bucketFull(errors: string): VmError {
+export function bucketFull(errors: string): AgentError {
   const advice = errors.includes('Save(<lock/')
     ? 'The bucket is too full even for the lock that restic needs to remove data. Raise its quota a little, and then'
     : 'The bucket is full. Raise its quota, or';
-  return new VmError(BUCKET_FULL, `${advice} free space with holdfast forget or a lower keep in a schedule: ${errors}`);
+  return new AgentError(
+    BUCKET_FULL,
+    `${advice} free space with holdfast forget or a lower keep in a schedule: ${errors}`,
+  );
 }

@@ -2,7 +2,7 @@
  * What all backups do with their draft. restic does not upload data that its index has, even if the bucket has lost it.
  * So the files first become a draft, which no listing shows, and which is read back.
  */
-import { VmError } from '../failure.ts';
+import { AgentError } from '../agent-common/failure.ts';
 import type { TaskContext } from './context.ts';
 import { confirmAccess, hasMetBadData } from './repository.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
@@ -21,7 +21,7 @@ export async function readBack(snapshot: string, context: TaskContext): Promise<
   return read.errors;
 }
 
-/** For a failed `restic backup`. Returns the damage. @throws VmError unless the index is damaged. */
+/** For a failed `restic backup`. Returns the damage. @throws AgentError unless the index is damaged. */
 export async function blameIndex(restic: Restic, result: ResticResult): Promise<string> {
   const hasBadIndex =
     result.code === EXIT.failed && hasMetBadData(await restic.attempt(['list', 'blobs', '--no-lock'], { maxBytes: 0 }));
@@ -30,8 +30,8 @@ export async function blameIndex(restic: Restic, result: ResticResult): Promise<
   return result.errors;
 }
 
-export const repositoryDamaged = (damage: string): VmError =>
-  new VmError(
+export const repositoryDamaged = (damage: string): AgentError =>
+  new AgentError(
     'RepositoryDamaged',
     `Data that this backup needs is missing or damaged in the bucket. The repository verifies itself next, and a new backup then uploads that data again: ${damage}`,
   );
