@@ -4,7 +4,7 @@
  */
 import { AgentError } from '../agent-common/failure.ts';
 import type { TaskContext } from './context.ts';
-import { confirmAccess, hasMetBadData } from './repository.ts';
+import { confirmAccess, findDamage, hasMetBadData } from './repository.ts';
 import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
 
 export const lockFlagOf = ({ limits }: TaskContext): string => `--retry-lock=${limits.lockMs}ms`;
@@ -12,13 +12,10 @@ export const lockFlagOf = ({ limits }: TaskContext): string => `--retry-lock=${l
 export const timeFlag = (time: string): string =>
   `--time=${new Date(time).toISOString().replace('T', ' ').replace('Z', '')}`;
 
-/** Returns the damage, if there is any. */
-export async function readBack(snapshot: string, context: TaskContext): Promise<string | undefined> {
+/** Returns the damage, if there is any. restic ends without an error at a subfolder that it cannot load: see `checkFolders`. */
+export function readBack(snapshot: string, context: TaskContext): Promise<string | undefined> {
   // restic checks each chunk against its hash. The lock keeps another cluster's prune from moving the chunks meanwhile.
-  const read = await context.restic.attempt(['dump', lockFlagOf(context), '--target=/dev/null', snapshot, '/']);
-  if (!hasMetBadData(read)) return undefined;
-  await confirmAccess(context.restic);
-  return read.errors;
+  return findDamage(context.restic, ['dump', lockFlagOf(context), '--target=/dev/null', snapshot, '/']);
 }
 
 /** For a failed `restic backup`. Returns the damage. @throws AgentError unless the index is damaged. */

@@ -109,6 +109,18 @@ export async function confirmAccess(restic: Restic): Promise<void> {
   if (code !== EXIT.ok) throw unreachable(errors);
 }
 
+/** Runs a command that only reads. Returns the damage that it has met, if any. */
+export async function findDamage(restic: Restic, args: string[]): Promise<string | undefined> {
+  const result = await restic.attempt(args);
+  if (!hasMetBadData(result)) return undefined;
+  await confirmAccess(restic);
+  return result.errors;
+}
+
+/** Loads every folder, and looks each file's chunks up in the index. Returns the damage, if there is any. */
+export const checkFolders = (restic: Restic, snapshots: string[], lockFlag: string): Promise<string | undefined> =>
+  findDamage(restic, ['stats', lockFlag, '--mode=raw-data', ...snapshots]);
+
 export const dumpFile = (restic: Restic, snapshot: string, file: string, maxBytes: number): Promise<ResticResult> =>
   restic.attempt(['dump', '--no-lock', snapshot, `/${file}`], { maxBytes });
 

@@ -19,7 +19,7 @@ import { AgentError, hasCode } from '../../agent-common/failure.ts';
 import type { TaskContext } from '../context.ts';
 import { blameIndex, lockFlagOf, readBack, repositoryDamaged, timeFlag } from '../draft.ts';
 import { parseRecord, toListed } from '../record.ts';
-import { DRAFT, listSnapshots } from '../repository.ts';
+import { checkFolders, DRAFT, listSnapshots } from '../repository.ts';
 import { EXIT, type ResticMessage, type ResticResult } from '../restic.ts';
 
 interface Pass {
@@ -48,7 +48,11 @@ export async function backUpWorld(task: WorldBackupTask, context: TaskContext): 
   const changes =
     task.trustsParent && task.parent && !isSmall ? await storeChanges(task.parent, draft, context) : undefined;
   reporter.set({ state: 'running' });
-  const damage = await readBack(changes ?? draft, context);
+  const findings = await Promise.all([
+    readBack(changes ?? draft, context),
+    checkFolders(context.restic, changes ? [draft, changes] : [draft], lockFlagOf(context)),
+  ]);
+  const damage = findings.find((finding) => finding !== undefined);
   if (damage !== undefined) throw reportDamage(damage, context);
   return toListed(await publish(draft, record, context), record);
 }
@@ -119,7 +123,7 @@ function unreadable(failure: Pass['failure'], { errors }: ResticResult, { direct
 }
 
 /**
- * Checks the draft's folders, and stores a second draft with only the files whose content differs from the parent's.
+ * Stores a second draft with only the files whose content differs from the parent's.
  * `restic dump` takes just one path. Returns undefined if in doubt, and all is then read back.
  */
 async function storeChanges(parent: string, draft: string, context: TaskContext): Promise<string | undefined> {

@@ -3,34 +3,63 @@ import { execFile } from 'node:child_process';
 import { chmod, chown, lstat, readdir, rmdir, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { WorldRestoreTask } from '../../../core/restic/protocol.ts';
+import { DAMAGED, type WorldRestoreTask } from '../../../core/restic/protocol.ts';
 import { LOST_AND_FOUND, WORLD_FOLDER } from '../../../core/restic/record.ts';
 import { parseJson } from '../../../core/util/parse-json.ts';
 import { AgentError, messageOf } from '../../agent-common/failure.ts';
 import { log } from '../../agent-common/log.ts';
 import type { TaskContext } from '../context.ts';
 import { mismatch, readRecord } from '../record.ts';
-import { readAgain } from '../repository.ts';
-import { EXIT, errorOf, type ResticResult } from '../restic.ts';
+import { checkFolders, readAgain, shortId } from '../repository.ts';
+import { EXIT, errorOf, type Restic, type ResticResult } from '../restic.ts';
 import { isFull } from '../space.ts';
+
+/** A line of `restic ls`. The first one describes the snapshot, and has no path. */
+interface Entry {
+  path?: string;
+  uid: number;
+  gid: number;
+  mode: number;
+}
 
 export async function restoreWorld({ snapshot }: WorldRestoreTask, context: TaskContext): Promise<void> {
   const { restic, directories, signal } = context;
   const world = join(directories.temporary, WORLD_FOLDER);
   if (!('world' in (await readRecord(restic, snapshot)))) throw mismatch(snapshot, 'is not of a claim');
+  const damage = await checkFolders(restic, [snapshot], '--no-lock');
+  if (damage !== undefined) throw new AgentError(DAMAGED, `Snapshot ${shortId(snapshot)} is damaged: ${damage}`);
+  const { folder, isEmpty } = await readRootFolder(snapshot, restic);
+  const removeAll = (): Promise<void> => removeContent(Buffer.from(world), LOST_AND_FOUND);
+  // restic deletes nothing if it restores nothing.
+  if (isEmpty) await removeAll();
   let result = await download(snapshot, world, context);
   if (result.code === EXIT.failed) {
     await readAgain(restic, snapshot, WORLD_FOLDER, 0);
     // The present files were in the way: restic deletes them last, and cannot change those of another user.
-    await removeContent(Buffer.from(world), LOST_AND_FOUND);
+    await removeAll();
     result = await download(snapshot, world, context);
   }
   if (result.code === EXIT.failed && (await isFull(world)))
     throw new AgentError('NoSpace', "The claim has no space for the files of the backup. Raise the claim's size");
   if (result.code !== EXIT.ok) throw errorOf(result, 'RestoreFailed');
-  await restoreRootFolder(snapshot, world, context);
+  const [left] = isEmpty ? (await readdir(world)).filter((name) => name !== LOST_AND_FOUND) : [];
+  if (left !== undefined)
+    throw new AgentError(
+      'RestoreFailed',
+      `${JSON.stringify(`/${left}`)} of the claim cannot be deleted as user ${process.getuid?.()}`,
+    );
+  await restoreRootFolder(world, folder);
   // restic leaves the files in the page cache.
   await promisify(execFile)('sync', ['--file-system', world], { signal });
+}
+
+async function readRootFolder(snapshot: string, restic: Restic): Promise<{ folder: Entry; isEmpty: boolean }> {
+  const root = `/${WORLD_FOLDER}`;
+  const lines = (await restic.run(['ls', '--no-lock', snapshot, root])).split('\n');
+  const entries = lines.map((line) => parseJson<Entry>(line));
+  const folder = entries.find((entry) => entry?.path === root);
+  if (!folder) throw mismatch(snapshot, `has no folder ${root}`);
+  return { folder, isEmpty: !entries.some((entry) => entry?.path?.startsWith(`${root}/`)) };
 }
 
 /** Leaves out the volume's root folder, because restic would fail if that belongs to another user. */
@@ -57,12 +86,7 @@ const toUnixMode = (mode: number): number =>
   (mode & 0o777) | (mode & (1 << 22) && 0o2000) | (mode & (1 << 20) && 0o1000);
 
 /** As far as the user may. A game that drops its privileges could not write to the root folder of a new volume. */
-async function restoreRootFolder(snapshot: string, world: string, { restic }: TaskContext): Promise<void> {
-  const folder = (await restic.run(['ls', '--no-lock', snapshot, '/']))
-    .split('\n')
-    .map((line) => parseJson<{ path?: string; uid: number; gid: number; mode: number }>(line))
-    .find((entry) => entry?.path === `/${WORLD_FOLDER}`);
-  if (!folder) throw mismatch(snapshot, `has no folder ${WORLD_FOLDER}`);
+async function restoreRootFolder(world: string, folder: Entry): Promise<void> {
   try {
     await chown(world, folder.uid, folder.gid);
     await chmod(world, toUnixMode(folder.mode));

@@ -72,7 +72,7 @@ describeWith(RESTIC_PREREQUISITES, 'backing up a world', () => {
         },
       },
     );
-    expect(readFileSync(events, 'utf8')).toMatch(/^staging\n.*backup\n.*running\ndump\n/s);
+    expect(readFileSync(events, 'utf8')).toMatch(/^staging\n.*backup\n.*running\n.*dump\n/s);
     expect(await repository.restic(['dump', snapshot, '/world/level'])).toBe('held');
   });
 

@@ -4,6 +4,7 @@ import {
   chmodSync,
   chownSync,
   linkSync,
+  mkdirSync,
   readdirSync,
   rmSync,
   statSync,
@@ -49,6 +50,7 @@ describeWith(RESTIC_PREREQUISITES, 'restoring a world', () => {
       sparse: '',
     });
     writeFileSync(Buffer.from(at('caf\xe9'), 'latin1'), 'not UTF-8');
+    mkdirSync(at('empty'));
     symlinkSync('/nowhere', at('link'));
     linkSync(at('region/r.0'), at('hard'));
     truncateSync(at('sparse'), 64 * MIB);
@@ -63,7 +65,7 @@ describeWith(RESTIC_PREREQUISITES, 'restoring a world', () => {
 
     rmSync(at('region'), { recursive: true });
     rmSync(at('-rf'));
-    world.write({ level: 'two', region: 'was a folder', '-rf/was': 'a file', 'extra/file': 'x' });
+    world.write({ level: 'two', region: 'was a folder', '-rf/was': 'a file', 'extra/file': 'x', 'empty/file': 'x' });
     writeFileSync(Buffer.from(at('\xff'), 'latin1'), 'extra');
     utimesSync(at('level'), 1000, 1000);
     succeeded(await world.restore(snapshot));
@@ -126,6 +128,18 @@ describeWith(RESTIC_PREREQUISITES, 'restoring a world', () => {
     expect(await world.restore(tooLarge)).toMatchObject({ reason: 'NoSpace' });
     succeeded(await world.restore(fitting));
     expect(world.describe()).toEqual(saved);
+  });
+
+  test('changes nothing if a folder of the snapshot is lost', async () => {
+    const repository = await TestRepository.create();
+    const world = new TestWorld(repository).write({ 'region/r.0': 'one' });
+    const parent = await world.backUp();
+    const packs = repository.objects('data');
+    const snapshot = await world.write({ level: 'one' }).backUp({ parent });
+    for (const pack of packs) await repository.delete(pack);
+    const present = world.write({ level: 'two' }).describe();
+    expect(await world.restore(snapshot)).toMatchObject({ reason: 'Damaged' });
+    expect(world.describe()).toEqual(present);
   });
 
   test("changes nothing for a missing snapshot or a VM's, and reports damage", async () => {
