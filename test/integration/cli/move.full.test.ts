@@ -1,7 +1,8 @@
 /** `holdfast move` with the real volume binder, StatefulSet controller and Helm. The test plays Holdfast's controller and the scheduler. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { MOVE } from '../../../core/backups/worlds/move.ts';
 import { WORLD_ANNOTATION } from '../../../core/backups/worlds/observation.ts';
 import { HOSTNAME_LABEL } from '../../../core/well-known-keys.ts';
@@ -18,7 +19,11 @@ import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 let stack: Devstack;
 let admin: Commands;
 
-const CLAIM = { accessModes: ['ReadWriteOnce'], storageClassName: 'local', resources: { requests: { storage: '1Gi' } } };
+const CLAIM = {
+  accessModes: ['ReadWriteOnce'],
+  storageClassName: 'local',
+  resources: { requests: { storage: '1Gi' } },
+};
 const containers = [{ name: 'game', image: 'game:1', volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
 const volumesOf = (claimName: string) => [{ name: 'data', persistentVolumeClaim: { claimName } }];
 
@@ -68,7 +73,15 @@ const findBackup = (what: string, matches: (backup: ComputeNodeBackup) => unknow
 
 function setStatus({ metadata }: ComputeNodeBackup, status: object): Promise<string> {
   const patch = JSON.stringify({ status: { reason: null, message: null, ...status } });
-  return admin.kubectl('patch', 'computenodebackup', metadata.name, '--subresource=status', '--type=merge', '-p', patch);
+  return admin.kubectl(
+    'patch',
+    'computenodebackup',
+    metadata.name,
+    '--subresource=status',
+    '--type=merge',
+    '-p',
+    patch,
+  );
 }
 
 async function copy(claim: string, app: string, node: string): Promise<void> {
@@ -87,19 +100,42 @@ beforeAll(async () => {
   const items = [
     ...lockPolicyObjects(),
     ...backupAuthorPolicyObjects(),
-    ...['old', 'new'].map((name) => ({ apiVersion: 'v1', kind: 'Node', metadata: { name, labels: { [HOSTNAME_LABEL]: name } } })),
-    { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'local' }, provisioner: 'local.example.com', volumeBindingMode: 'WaitForFirstConsumer' },
+    ...['old', 'new'].map((name) => ({
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata: { name, labels: { [HOSTNAME_LABEL]: name } },
+    })),
+    {
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'local' },
+      provisioner: 'local.example.com',
+      volumeBindingMode: 'WaitForFirstConsumer',
+    },
     offsite(),
-    { apiVersion: HOLDFAST_API_VERSION, kind: 'PlayerGuard', metadata: { name: 'games' }, spec: { selector, players: { protocol: 'A2S', port: 27015 } } },
+    {
+      apiVersion: HOLDFAST_API_VERSION,
+      kind: 'PlayerGuard',
+      metadata: { name: 'games' },
+      spec: { selector, players: { protocol: 'A2S', port: 27015 } },
+    },
     workload('StatefulSet', 'set', {}, { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: CLAIM }] }),
-    workload('Deployment', 'directory', { nodeName: 'old', volumes: [{ name: 'data', hostPath: { path: '/srv/world' } }] }),
+    workload('Deployment', 'directory', {
+      nodeName: 'old',
+      volumes: [{ name: 'data', hostPath: { path: '/srv/world' } }],
+    }),
     workload('Deployment', 'pinned', { nodeSelector: { [HOSTNAME_LABEL]: 'old' }, volumes: volumesOf('pinned') }),
     claimOf('pinned'),
     workload('Deployment', 'named', { volumes: volumesOf('named') }),
     claimOf('named', {}, { volumeName: 'old-named' }),
     workload('Deployment', 'shared', { volumes: volumesOf('shared') }),
     claimOf('shared'),
-    { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'browser' }, spec: { containers, volumes: volumesOf('shared') } },
+    {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'browser' },
+      spec: { containers, volumes: volumesOf('shared') },
+    },
   ];
   await eventually('the objects are accepted', () => admin.apply({ apiVersion: 'v1', kind: 'List', items }));
   await installChart('1.0.0');
@@ -110,7 +146,9 @@ afterAll(() => stack?.stop());
 test('it names what it cannot move, and changes nothing without consent', async () => {
   const { code, stdout, stderr } = await admin.tryHoldfast('move', '--node=old', '--dry-run');
   expect(code).toBe(1);
-  expect(stdout).toBe(['chart', 'data-set-0'].map((claim) => `${NAMESPACE}/${claim}: moves through repository offsite\n`).join(''));
+  expect(stdout).toBe(
+    ['chart', 'data-set-0'].map((claim) => `${NAMESPACE}/${claim}: moves through repository offsite\n`).join(''),
+  );
   expect(stderr).toMatch(/directory \/srv\/world .*hostPath/);
   expect(stderr).toMatch(/claim pinned .*no other node/);
   expect(stderr).toMatch(/claim named .*spec.volumeName/);
@@ -123,20 +161,47 @@ test('it names what it cannot move, and changes nothing without consent', async 
   await admin.kubectl('delete', 'deployments', 'directory', 'pinned', 'named', 'shared');
 });
 
+test('it stops no server for a user who could not end the move', async () => {
+  const resources = 'nodes,persistentvolumes,persistentvolumeclaims,pods,deployments.apps,statefulsets.apps';
+  const own = 'gamedeployments,gamestatefulsets,playerguards,computenodebackups,computebackuprepositories';
+  await admin.kubectl('create', 'clusterrole', 'reader', '--verb=get,list', `--resource=${resources},${own}`);
+  await admin.kubectl(
+    'create',
+    'clusterrolebinding',
+    'reader',
+    '--clusterrole=reader',
+    `--serviceaccount=${NAMESPACE}:ada`,
+  );
+  await admin.kubectl('create', 'serviceaccount', 'ada');
+  const config = parse(readFileSync(stack.kubeconfig, 'utf8'));
+  config.users[0].user = { token: (await admin.kubectl('create', 'token', 'ada')).trim() };
+  const path = join(stack.dir, 'ada.kubeconfig');
+  writeFileSync(path, JSON.stringify(config));
+  const move = async () => (await admin.tryHoldfast('move', '--node=old', '--yes', `--kubeconfig=${path}`)).stderr;
+  await eventually('the role applies', move, { until: (text) => text.includes('may not patch persistentvolumes,') });
+  expect((await admin.get('computenodebackups')).items).toEqual([]);
+});
+
 test('a copy on the same node is refused, the next run ends without the Node, and Helm can upgrade', async () => {
   const before: PersistentVolumeClaim[] = await Promise.all([admin.get('pvc/chart'), admin.get('pvc/data-set-0')]);
+  const impatient = await admin.tryHoldfast('move', '--node=old', '--yes', '--timeout=1s');
+  expect(impatient.stdout).toContain('node/old cordoned');
+  expect(impatient.stderr).toMatch(/chart: --timeout has passed.*holdfast unlock chart/);
+
   const [first] = await Promise.all([
     admin.tryHoldfast('move', '--node=old', '--yes'),
     copy('chart', 'chart', 'new'),
     copy('data-set-0', 'set', 'old'),
   ]);
-  expect(first.stdout).toContain('node/old cordoned');
   expect(first.stdout).toContain('kubectl delete pv old-chart');
   expect(first.stderr).toMatch(/data-set-0: The new volume .* is on node old too.*holdfast unlock data-set-0/);
   expect(first.code).toBe(1);
 
   await admin.kubectl('delete', 'node', 'old');
-  const [second] = await Promise.all([admin.holdfast('move', '--node=old', '-A', '--yes'), copy('data-set-0', 'set', 'new')]);
+  const [second] = await Promise.all([
+    admin.holdfast('move', '--node=old', '-A', '--yes'),
+    copy('data-set-0', 'set', 'new'),
+  ]);
   expect(second).toContain('data-set-0: continues its move');
 
   for (const { metadata } of before) {
