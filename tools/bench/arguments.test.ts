@@ -62,7 +62,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, hooks, fairness, large-cluster, capacity, waiting, fleet, allocator, joins, traffic, planner, placement, players, guards, evictions, vm, migration, busy-vm, backup, downtime, real-nodes, installation or all',
+      '--parts: unknown part "idle"; expected speed, hooks, fairness, large-cluster, capacity, waiting, fleet, allocator, joins, traffic, planner, placement, players, guards, evictions, vm, migration, busy-vm, backup, world-backup, downtime, real-nodes, installation or all',
     );
   });
 });
