@@ -70,7 +70,9 @@ const OVERFLOW_COLUMNS = [
   'CLUSTER',
   'URL',
   'REPOSITORY',
+  'CONSISTENCY',
   'TAKEN',
+  'REVISION',
 ];
 
 /**

@@ -14,7 +14,7 @@ const program = await buildProgram();
 const prebuilt = fromOutline(JSON.parse(JSON.stringify(toOutline(program))));
 
 test.each([
-  ['res', ['restart', 'resume']],
+  ['res', ['restart', 'resume', 'restore']],
   ['set ', ['image']],
   ['status --t', ['--timeout', '--temporal-address', '--temporal-namespace']],
   ['pause ', ['gamedeployment/', 'gamestatefulset/', 'deployment/', 'release/']],

@@ -52,7 +52,7 @@ export const undoCommand = ({ metadata }: ComputeNodeBackup): string =>
 
 function describeRemains(backup: ComputeNodeBackup): string[] {
   if (!isSettled(backup) || !backup.spec.restore) return [];
-  if (!isHalfRestored(backup)) return ['Its files are unchanged.'];
+  if (backup.status?.restore?.startedAt === undefined) return ['This attempt has changed no file.'];
   const undo = backup.status?.snapshot ? [`To undo it: ${undoCommand(backup)}`] : [];
-  return ['It is half restored, so it stays locked.', ...undo];
+  return [`The claim is half restored, and ${isHalfRestored(backup) ? 'stays locked' : 'has no lock'}.`, ...undo];
 }

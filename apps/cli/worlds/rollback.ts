@@ -1,8 +1,10 @@
 /** `holdfast rollback --with-worlds`. */
 import { holdfastCommand } from '../../../core/rollout/command-text.ts';
 import {
+  CONSEQUENCE,
   identifyPlan,
   listWorldRows,
+  NO_WORLDS,
   planWorldsRollback,
   startWorldsRollback,
   WORLD_HEADINGS,
@@ -23,18 +25,15 @@ export async function rollBackWithWorlds({ kind, name }: Omit<WorldsKey, 'namesp
   await withCluster(flags, async (client, namespace) => {
     const key = { kind, name, namespace };
     const shown = await planWorldsRollback(client, key, flags);
+    const headings = WORLD_HEADINGS.map((each) => each.toUpperCase());
     const rows = listWorldRows(shown, Date.now());
     print(`${kind.toLowerCase()}/${name} ${flags.dryRun ? 'would roll' : 'rolls'} back to revision ${shown.target}.`);
     for (const effect of shown.effects) print(effect);
-    print(rows.length === 0 ? 'No other revision has run on its worlds.' : `\n${formatTable(WORLD_HEADINGS, rows)}\n`);
+    print(rows.length === 0 ? NO_WORLDS : `\n${formatTable(headings, rows)}\n`);
     printWarnings(shown.warnings);
     if (flags.dryRun) return;
     if (!flags.yes && shown.restores.some(({ restore }) => !restore.metadata.uid))
-      await confirm(
-        'Each server stops once it is empty. Its world is backed up, and then replaced.',
-        'Roll back?',
-        'roll back',
-      );
+      await confirm(CONSEQUENCE, 'Roll back?', 'roll back');
     const { plan, restores, warnings } = await startWorldsRollback(client, key, flags, identifyPlan(shown));
     printWarnings(warnings);
     for (const {

@@ -82,7 +82,15 @@ export async function rollBack(
   const conflicts = dryRun
     ? []
     : await releaseFields(client, adapterOf(key.kind).type, { before: history.workload, after });
-  return { history, target, effects, notes, diff, warnings: [...warnAboutTarget(history, target), ...conflicts] };
+  return {
+    history,
+    target,
+    effects,
+    worlds,
+    notes,
+    diff,
+    warnings: [...warnAboutTarget(history, target), ...conflicts],
+  };
 }
 
 const annotate = ({ metadata }: KubernetesObject, annotations: Record<string, string>): JsonPatchOperation[] =>

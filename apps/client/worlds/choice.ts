@@ -4,6 +4,7 @@ import { equalTemplates } from '../../../core/pods/normalize-template.ts';
 import { isGoodBackup } from '../../../core/restic/listed.ts';
 import { isSameVersion } from '../../../core/rollout/skip-steps.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 
 export interface World {
@@ -28,8 +29,10 @@ export interface Versions {
 export const timeOf = ({ metadata, status }: ComputeNodeBackup): number =>
   Date.parse(status?.snapshot?.takenAt ?? metadata.creationTimestamp ?? '');
 
-export const revisionOf = ({ spec, status }: ComputeNodeBackup): string | undefined =>
-  (status?.snapshot?.world?.server ?? spec.atStop?.server ?? status?.server)?.revision;
+export const serverOf = ({ spec, status }: ComputeNodeBackup): RecordedServer | undefined =>
+  status?.snapshot?.world?.server ?? spec.atStop?.server ?? status?.server;
+
+export const revisionOf = (backup: ComputeNodeBackup): string | undefined => serverOf(backup)?.revision;
 
 /** A rollback gives its revision the highest number, so age decides. For a deleted revision, the order of the backups does. */
 export function compareVersions(revisions: readonly Revision[], worlds: readonly World[]): Versions {

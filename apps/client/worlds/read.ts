@@ -7,7 +7,7 @@ import { UserFacingError } from '../../../core/errors.ts';
 import { selects } from '../../../core/guards/select.ts';
 import { heldOrdinalsOf } from '../../../core/pods/held-ordinals.ts';
 import { ordinalPodName } from '../../../core/pods/ordinals.ts';
-import { isActive } from '../../../core/pods/predicates.ts';
+import { awaitsBackup, isActive } from '../../../core/pods/predicates.ts';
 import { readWorldRecord } from '../../../core/pods/world-record.ts';
 import { listWorlds, listWorldsFor, type World as Volume, worldsOf } from '../../../core/pods/worlds.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
@@ -31,8 +31,7 @@ import { type Revision, timeOf, type World } from './choice.ts';
 
 export type Guarded = (Deployment | StatefulSet) & { kind: string };
 
-export const claimsOf = (volumes: Volume[]): string[] =>
-  volumes.flatMap(({ kind, name }) => (kind === 'claim' ? name : []));
+const claimsOf = (volumes: Volume[]): string[] => volumes.flatMap(({ kind, name }) => (kind === 'claim' ? name : []));
 
 /** The claims that `backupOnStop` covers or would cover, by name. Held ordinals are left out. */
 export async function readWorlds(client: KubernetesClient, workload: GameWorkload | Guarded): Promise<World[]> {
@@ -43,7 +42,7 @@ export async function readWorlds(client: KubernetesClient, workload: GameWorkloa
     client.list(persistentVolumeClaims, { namespace }),
     client.list(pods, { namespace }),
   ]);
-  const servers = all.items.filter((pod) => workloadOf(pod) === id && isActive(pod));
+  const servers = all.items.filter((pod) => workloadOf(pod) === id && (isActive(pod) || awaitsBackup(pod)));
   const game = workload.kind.startsWith('Game') ? (workload as GameWorkload) : undefined;
   const claimsAt = (place: number): string[] =>
     game ? claimsOf(listWorldsFor(game, ordinalPodName(name, place), game.spec.template.spec)) : [];

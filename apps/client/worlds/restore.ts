@@ -4,7 +4,7 @@ import { isServer, listWriters, revisionNameOf } from '../../../core/backups/wor
 import { UserFacingError } from '../../../core/errors.ts';
 import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
 import { isRestoreOpen } from '../../../core/restic/backup.ts';
-import { isGoodBackup } from '../../../core/restic/listed.ts';
+import { isBeingForgotten, isGoodBackup } from '../../../core/restic/listed.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RecordedWorld } from '../../../crds/compute/world-backup.ts';
@@ -41,14 +41,16 @@ const refuse = (message: string): Error => new UserFacingError(printable(message
 
 /** The API server has accepted the plan's objects in a dry run. @throws UserFacingError */
 export async function planRestore(client: KubernetesClient, request: RestoreRequest): Promise<RestorePlan> {
-  const { namespace, backup, skipBackup } = request;
+  const { namespace, backup } = request;
   const source = await readExisting(client, computeNodeBackups, { namespace, name: backup });
   const subject = `computenodebackup/${backup}`;
   if (source.spec.claim === undefined)
     throw refuse(`${subject} is that of a VM: use holdfast vm restore ${backup} -n ${namespace}`);
   const { world, takenAt = '' } = source.status?.snapshot ?? {};
   if (world === undefined || !isGoodBackup(source))
-    throw refuse(`${subject} cannot be restored: it is ${describePhase(source.status)}`);
+    throw refuse(
+      `${subject} cannot be restored: it is ${isBeingForgotten(source) ? 'being removed' : describePhase(source.status)}`,
+    );
   const name = request.claim ?? world.name;
   const [claim, backups, { items }] = await Promise.all([
     findObject(client, persistentVolumeClaims, { namespace, name }),
@@ -70,10 +72,11 @@ export async function planRestore(client: KubernetesClient, request: RestoreRequ
     throw refuse(
       `Pod ${other.metadata.name} writes to the claim ${name}, and has no game workload or PlayerGuard: stop it first`,
     );
-  const repository =
-    skipBackup || claim === undefined
-      ? source.spec.repository
-      : await chooseRepository(client, namespace, request.repository, source.spec.repository);
+  // A new claim is empty, and a new cluster may have only a read-only repository.
+  const skipBackup = claim ? request.skipBackup : true;
+  const repository = skipBackup
+    ? source.spec.repository
+    : await chooseRepository(client, namespace, request.repository, source.spec.repository);
   const stop = await requestStop(client, request.reason);
   const spec = { claim: name, repository, stop, restore: { backup, skipBackup } };
   const restore = open ?? buildBackup(namespace, 'restore', spec, backups);
@@ -106,6 +109,8 @@ export async function startRestore(
 ): Promise<ComputeNodeBackup> {
   // The question may have been on screen for hours.
   const stop = await requestStop(client, restore.spec.stop?.reason);
+  if (newClaim && (await findObject(client, persistentVolumeClaims, newClaim.metadata)))
+    throw refuse(`The claim ${restore.spec.claim} has been created since the question, so nothing was changed`);
   const created = restore.metadata.uid
     ? restore
     : await client.create(computeNodeBackups, { ...restore, spec: { ...restore.spec, stop } });

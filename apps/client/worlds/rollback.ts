@@ -14,7 +14,7 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { computeNodeBackups, playerGuards } from '../../../kubernetes/resource-types.ts';
-import { readExisting } from '../compute-node/read.ts';
+import { listBackups, readExisting } from '../compute-node/read.ts';
 import { OperationError } from '../errors.ts';
 import { helmReleaseOf } from '../plan/helm-release.ts';
 import { findEntry, readLiveHistory } from '../revisions/history.ts';
@@ -164,6 +164,9 @@ async function planRestores(
   const used = [current ?? [], stable ?? [], ...worlds.map(({ present }) => present), newer.reverse()].flat();
   const left = [...new Set(used)].filter((each) => !versions.isSame(each, target)).slice(0, MAX_REVISIONS);
   const stop = { ...(await requestStop(client, reason)), revisions: left.length > 0 ? left : undefined };
+  const { namespace = '' } = workload.metadata;
+  // A name must also differ from those of an earlier world on the same claim.
+  const all = await listBackups(client, { namespace });
   const restores: WorldsPlan['restores'] = [];
   const warnings: string[] = [];
   const missing: string[] = [];
@@ -193,7 +196,7 @@ async function planRestores(
       stop,
       restore: { backup: backup.metadata.name },
     };
-    const restore = buildBackup(workload.metadata.namespace ?? '', 'restore', spec, backups);
+    const restore = buildBackup(namespace, 'restore', spec, all);
     restore.metadata.annotations = { [TARGET_ANNOTATION]: target };
     restores.push({ restore, takenAtMs: timeOf(backup) });
   }
@@ -213,7 +216,9 @@ function describeNextStep(workload: Subject['workload'], target: string): string
   );
 }
 
-export const WORLD_HEADINGS: readonly string[] = ['CLAIM', 'BACKUP', 'TAKEN', 'PLAY LOST'];
+export const CONSEQUENCE = 'Each server stops once it is empty. Its world is backed up, and then replaced.';
+export const NO_WORLDS = 'No other revision has run on its worlds.';
+export const WORLD_HEADINGS: readonly string[] = ['Claim', 'Backup', 'Taken', 'Play lost'];
 
 export const listWorldRows = ({ restores }: WorldsPlan, nowMs: number): string[][] =>
   restores.map(({ restore: { spec }, takenAtMs }) => [
@@ -244,7 +249,17 @@ export async function startWorldsRollback(
     if (key.kind === 'PlayerGuard' || !plan.changesTemplate) return { plan, restores, warnings: [] };
     const options = { toRevision: plan.target, reason: request.reason, dryRun: false };
     const { warnings } = await rollBack(client, { ...key, kind: key.kind }, options);
-    return { plan, restores, warnings: warnings.filter((each) => !plan.warnings.includes(each)) };
+    // The rollout went on until the template changed.
+    const { worlds, versions } = await readGame(client, { ...key, kind: key.kind }, plan.target);
+    const late = worlds
+      .filter(
+        (world) =>
+          !restores.some(({ spec }) => spec.claim === world.claim) && chooseBackup(world, plan.target, versions),
+      )
+      .map(
+        ({ claim }) => `the newer revision has just reached the claim ${claim}: repeat the rollback to restore it too`,
+      );
+    return { plan, restores, warnings: [...warnings.filter((each) => !plan.warnings.includes(each)), ...late] };
   } catch (cause) {
     if (restores.length === 0) throw cause;
     const claims = restores.map(({ spec }) => spec.claim).join(', ');

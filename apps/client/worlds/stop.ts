@@ -58,9 +58,16 @@ export async function chooseRepository(
 export const hasSucceeded = ({ spec, status }: ComputeNodeBackup): boolean =>
   spec.restore ? status?.restore?.phase === 'Completed' : status?.snapshot !== undefined;
 
+/** That of its restore, once the backup has ended. The default status also speaks of VMs. */
+export function progressOf({ status }: ComputeNodeBackup): { phase: string; message?: string } {
+  const { phase = 'Pending', reason, message } = status?.restore ?? status ?? {};
+  return { phase, message: reason === 'WaitingForController' ? 'Waiting for the controller' : message };
+}
+
 /** What it does or waits for, or why it has failed. */
-export function describeProgress({ spec, status }: ComputeNodeBackup): string {
-  const { phase = 'Pending', message } = status?.restore ?? status ?? {};
+export function describeProgress(backup: ComputeNodeBackup): string {
+  const { spec, status } = backup;
+  const { phase, message } = progressOf(backup);
   return printable(`${spec.claim}: ${status?.restore ? 'restore' : 'backup'} ${phase}${message ? `. ${message}` : ''}`);
 }
 

@@ -37,7 +37,9 @@ export interface Reply {
   message: string;
 }
 
-export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit, 'verb' | 'toRevision' | 'pod'> {
+export interface EditBody
+  extends Pick<CommandBody, 'target' | 'uid'>,
+    Pick<Edit, 'verb' | 'toRevision' | 'withWorlds' | 'pod'> {
   /** That of the preview which the user has confirmed. Without it, nothing is written and the reply has the preview. */
   fingerprint?: string;
   reason?: string;
@@ -45,6 +47,7 @@ export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit
 
 export interface EditPreview {
   facts: Fact[];
+  table?: { headings: readonly string[]; rows: string[][] };
   effects: string[];
   diff?: string;
   warnings: string[];

@@ -61,6 +61,7 @@ export interface Edit {
   label: string;
   /** Defaults to the choice of `holdfast rollback`. */
   toRevision?: string;
+  withWorlds?: boolean;
   /** Restarts only this pod. */
   pod?: string;
   emphasis?: 'primary';
@@ -177,8 +178,30 @@ export interface ReleasePage extends ObjectPage {
   versions: { version: string; outcome: Badge; startedAt?: string; endedAt?: string }[];
 }
 
+export interface WorldBackupRow extends BackupRow {
+  revision: string;
+  consistency?: string;
+}
+
+export interface World {
+  claim: string;
+  locks: string[];
+  /** The newest ones. */
+  backups: WorldBackupRow[];
+  /** Can exceed the length of `backups`. */
+  count: number;
+}
+
+export interface Worlds {
+  claims: Section<World[]>;
+  /** Can exceed the length of `claims`. */
+  count: number;
+  mayRollBack?: boolean;
+}
+
 export interface GuardPage extends ObjectPage {
   type: 'guard';
+  worlds?: Worlds;
   /** Those with a wait come first. */
   servers: GuardServerRow[];
   /** Can exceed the length of `servers`. */

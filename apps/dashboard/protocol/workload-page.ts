@@ -2,7 +2,7 @@
 
 import type { PlayerWait, RevisionRole, StepProgress } from '../../client/workload/description-types.ts';
 import type { HookCard } from './hook-card.ts';
-import type { Activity, Badge, ObjectPage, Section, TroubledPod } from './pages.ts';
+import type { Activity, Badge, ObjectPage, Section, TroubledPod, Worlds } from './pages.ts';
 
 export interface StepRow extends StepProgress {
   parts: string[];
@@ -92,4 +92,5 @@ export interface WorkloadPage extends ObjectPage {
   pods: Section<Pods>;
   hooks: Section<HookCard[]>;
   revisions: Section<Revisions>;
+  worlds?: Worlds;
 }

@@ -15,12 +15,14 @@ import type { Check } from './check.ts';
 import { restartServer } from './pod.ts';
 import { rollBackRelease } from './release.ts';
 import { restartWorkload, rollBackWorkload } from './workload.ts';
+import { rollBackWithWorlds } from './worlds.ts';
 
 const bodySchema = z.strictObject({
   target: z.unknown(),
   uid: z.string().max(64),
   verb: z.enum(['rollback', 'restart']),
   toRevision: z.string().max(253).optional(),
+  withWorlds: z.boolean().optional(),
   pod: z
     .string()
     .max(253)
@@ -32,7 +34,16 @@ const bodySchema = z.strictObject({
 
 /** @throws UserFacingError if the body is invalid or the edit is refused, or ApiError. */
 export async function sendEdit(client: KubernetesClient, body: unknown): Promise<EditReply> {
-  const { target, uid, verb, toRevision, pod, reason, fingerprint: confirmed } = parseBody(bodySchema, body);
+  const {
+    target,
+    uid,
+    verb,
+    toRevision,
+    withWorlds,
+    pod,
+    reason,
+    fingerprint: confirmed,
+  } = parseBody(bodySchema, body);
   const key = parseTarget(target);
   const { kind } = key;
   let preview: EditPreview | undefined;
@@ -45,13 +56,20 @@ export async function sendEdit(client: KubernetesClient, body: unknown): Promise
     preview = { ...shown, fingerprint };
   };
   const options = { check, reason, dryRun: confirmed === undefined };
-  let message: string;
+  const reply = (message: string): EditReply =>
+    options.dryRun ? { message: 'Nothing was written', preview } : { message };
+  if (withWorlds) {
+    if (kind !== 'GameDeployment' && kind !== 'GameStatefulSet' && kind !== 'PlayerGuard')
+      throw new UserFacingError(`withWorlds does not apply to a ${kind}`);
+    if (verb !== 'rollback' || (toRevision ?? pod) !== undefined)
+      throw new UserFacingError('withWorlds needs the verb rollback, without toRevision or pod');
+    return reply(await rollBackWithWorlds(client, { ...key, kind }, options));
+  }
   if (kind === 'ComputeNode' || kind === 'PlayerGuard' || (kind === 'Release' && verb === 'restart'))
     throw new UserFacingError(`verb ${verb} does not apply to a ${kind}`);
   if (pod !== undefined && verb !== 'restart') throw new UserFacingError(`verb ${verb} does not apply to a pod`);
-  if (kind === 'Release') message = await rollBackRelease(client, key, options);
-  else if (pod !== undefined) message = await restartServer(client, { ...key, kind }, pod, options);
-  else if (verb === 'restart') message = await restartWorkload(client, { ...key, kind }, options);
-  else message = await rollBackWorkload(client, { ...key, kind }, toRevision, options);
-  return options.dryRun ? { message: 'Nothing was written', preview } : { message };
+  if (kind === 'Release') return reply(await rollBackRelease(client, key, options));
+  if (pod !== undefined) return reply(await restartServer(client, { ...key, kind }, pod, options));
+  if (verb === 'restart') return reply(await restartWorkload(client, { ...key, kind }, options));
+  return reply(await rollBackWorkload(client, { ...key, kind }, toRevision, options));
 }

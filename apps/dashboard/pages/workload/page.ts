@@ -1,6 +1,7 @@
 /** The page of a GameDeployment, GameStatefulSet or Deployment. */
 
 import { revisionOf } from '../../../../core/pods/predicates.ts';
+import { listWorldsFor } from '../../../../core/pods/worlds.ts';
 import { describePulls } from '../../../../core/prewarm/progress.ts';
 import { formatLabelSelector } from '../../../../core/util/label-selector.ts';
 import { isControlledBy } from '../../../../core/util/ownership.ts';
@@ -38,7 +39,7 @@ import { describeHolds, describeZones } from '../../../client/workload/held-ordi
 import { describeOtherImages, findOtherImages } from '../../../client/workload/other-images.ts';
 import { mayHaveStopRun } from '../../../client/workload/servers.ts';
 import { describeTraffic, type HistoryEntry, type WorkloadKey } from '../../../client/workload/view.ts';
-import type { Fact, ProblemPage, Section } from '../../protocol/pages.ts';
+import type { Fact, ProblemPage, Section, Worlds } from '../../protocol/pages.ts';
 import type { Pods, WorkloadPage } from '../../protocol/workload-page.ts';
 import type { PageContext } from '../context.ts';
 import { listTroubledPods } from '../diagnosis/troubled-pods.ts';
@@ -59,6 +60,7 @@ import {
   toFacts,
 } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
+import { toWorlds } from '../worlds.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
 import { toRevisions } from './revisions.ts';
@@ -77,6 +79,7 @@ interface Loaded {
   /** Only a game workload has hooks for single pods. */
   podHooks: Partial<GameWorkloadStatus>;
   facts: Record<string, string | undefined>;
+  worlds?: Worlds;
 }
 
 export async function buildWorkloadPage(
@@ -123,6 +126,7 @@ export async function buildWorkloadPage(
     backgroundHook: rollout.backgroundHook,
     troubledPods: listTroubledPods(sources, itemsOf(ownPods)),
     pods: podSection,
+    worlds: loaded.worlds,
     hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload, context)),
     revisions: mapSection(entries, (all) => toRevisions(sources, rollout, all, itemsOf(applied), linkRun)),
   };
@@ -179,7 +183,8 @@ function loadGameWorkload(sources: Sources, key: WorkloadKey): Loaded | ProblemP
     key,
   );
   if (found === undefined || 'type' in found) return found;
-  const { metadata, status = {} } = found.object;
+  const { metadata, spec, status = {} } = found.object;
+  const hasWorlds = listWorldsFor(found.object, '', spec.template.spec).length > 0;
   // By owner, because the labels of older revisions may not match the current selector.
   const revisions = sources.list(controllerRevisions, { namespace: key.namespace });
   const strategy = status.updateStrategy;
@@ -194,6 +199,7 @@ function loadGameWorkload(sources: Sources, key: WorkloadKey): Loaded | ProblemP
     sets: [],
     findRevision: (pod) => (isControlledBy(pod, metadata) ? revisionOf(pod) : undefined),
     podHooks: status,
+    worlds: hasWorlds ? toWorlds(sources, key.namespace, [`${key.kind}/${key.name}`], spec.backupOnStop) : undefined,
     facts: {
       Strategy:
         strategy && `${strategy.type}, maxUnavailable ${strategy.maxUnavailable}, maxSurge ${strategy.maxSurge}`,

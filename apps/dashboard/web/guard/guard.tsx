@@ -3,16 +3,21 @@ import type { GuardPage } from '../../protocol/pages.ts';
 import { useControls } from '../object/actions.tsx';
 import { Warnings } from '../object/diagnosis.tsx';
 import { Frame, type ViewProps } from '../object/frame.tsx';
+import { WorldsCard } from '../object/worlds.tsx';
 import { Card, Hint } from '../parts/card.tsx';
 import { Table } from '../parts/table.tsx';
 import { Elapsed } from '../parts/time.tsx';
 
-export const GuardView = ({ page, isLive }: ViewProps<GuardPage>): JSX.Element => (
-  <Frame page={page} controls={useControls(page, isLive)}>
-    <Servers page={page} />
-    <Warnings warnings={page.warnings} />
-  </Frame>
-);
+export function GuardView({ page, isLive }: ViewProps<GuardPage>): JSX.Element {
+  const controls = useControls(page, isLive);
+  return (
+    <Frame page={page} controls={controls}>
+      <Servers page={page} />
+      <WorldsCard worlds={page.worlds} controls={controls} />
+      <Warnings warnings={page.warnings} />
+    </Frame>
+  );
+}
 
 const Servers = ({ page: { servers, serverCount, wayOut } }: { page: GuardPage }): JSX.Element => (
   <Card title="Servers" note={serverCount > servers.length && `${servers.length} of ${serverCount}`}>

@@ -8,6 +8,7 @@ import { Loading } from '../parts/empty.tsx';
 import { Facts } from '../parts/facts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
+import { Table } from '../parts/table.tsx';
 import { Dialog, ReasonField } from './dialog.tsx';
 import { post, type Result } from './post.ts';
 
@@ -21,15 +22,20 @@ interface EditDialogProps {
 
 export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDialogProps): JSX.Element {
   const { kind, namespace, name, uid } = page;
-  const { verb, label, toRevision, pod } = edit;
-  const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision, pod };
+  const { verb, label, toRevision, withWorlds, pod } = edit;
+  const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision, withWorlds, pod };
   const [result, setResult] = useState<Result>();
   useEffect(() => void post(EDITS_PATH, body).then(setResult), []);
   const reason = useRef<HTMLInputElement>(null);
   const preview = result?.preview;
   return (
     <Dialog
-      {...{ title: `${label} ${pod ?? name}?`, target: page, onCancel, isWide: true }}
+      {...{
+        title: withWorlds ? `Roll back ${name} with its worlds?` : `${label} ${pod ?? name}?`,
+        target: page,
+        onCancel,
+        isWide: true,
+      }}
       confirm={{ label, isOff: !isLive || preview === undefined }}
       onConfirm={() =>
         preview &&
@@ -45,12 +51,28 @@ export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDial
   );
 }
 
-const Preview = ({ preview: { facts, effects, diff, warnings, command } }: { preview: EditPreview }): JSX.Element => (
+const Preview = ({
+  preview: { facts, table, effects, diff, warnings, command },
+}: {
+  preview: EditPreview;
+}): JSX.Element => (
   <>
     {warnings.map((text) => (
       <Notice key={text} tone="waiting" text={text} />
     ))}
     <Facts facts={facts} />
+    {table && (
+      <Table label="Worlds" headings={table.headings}>
+        {table.rows.map(([name, ...cells]) => (
+          <tr key={name}>
+            <th scope="row">{name}</th>
+            {cells.map((cell) => (
+              <td key={cell}>{cell}</td>
+            ))}
+          </tr>
+        ))}
+      </Table>
+    )}
     {effects.map((text) => (
       <p key={text}>
         <Message text={text} />
@@ -63,7 +85,7 @@ const Preview = ({ preview: { facts, effects, diff, warnings, command } }: { pre
   </>
 );
 
-const Notice = ({ tone, text }: { tone: 'failed' | 'waiting'; text: string }): JSX.Element => (
+export const Notice = ({ tone, text }: { tone: 'failed' | 'waiting'; text: string }): JSX.Element => (
   <div class={`notice tone-${tone}`}>
     <Icon name={tone === 'waiting' ? 'warning' : tone} />
     <p>

@@ -5,6 +5,7 @@ import { ActivityCard } from '../object/activity.tsx';
 import { TroubledPods, Warnings } from '../object/diagnosis.tsx';
 import { Frame, type ViewProps } from '../object/frame.tsx';
 import { Hooks } from '../object/hooks.tsx';
+import { WorldsCard } from '../object/worlds.tsx';
 import { PlayerWaitCard } from './player-wait.tsx';
 import { PodsCard } from './pods.tsx';
 import { Diff, History } from './revisions.tsx';
@@ -34,6 +35,7 @@ export function WorkloadView({ page, isLive }: ViewProps<WorkloadPage>): JSX.Ele
     >
       {hasFailedHook && page.status.tone === 'failed' ? [hooks, pods] : [pods, hooks]}
       <Warnings warnings={page.warnings} />
+      <WorldsCard worlds={page.worlds} controls={page.mayEdit ? controls : undefined} />
       <History revisions={page.revisions} controls={page.mayEdit ? controls : undefined} />
     </Frame>
   );
