@@ -1,6 +1,6 @@
 /** The kinds of object that a command takes, for completion and for suggestions. */
 import type { Command } from 'commander';
-import { isAuditedKind } from '../client/audit/scope.ts';
+import { isAuditedKind } from '../../workers/audit/scope.ts';
 import { isBackupKind, isWorkloadKind, type ObjectKind } from '../client/kinds.ts';
 import { isWorkloadOrRelease } from './targets.ts';
 

@@ -50,10 +50,13 @@ const VERIFICATIONS: Record<Verification, string> = {
   unknown: 'could not be verified',
 };
 
+/** The start of a command's note. */
+export const describeSubject = (what: string, pod: string | undefined): string =>
+  pod === undefined ? what : `${what} for pod ${quote(pod, 63)}`;
+
 /** "resume by `ana` (verified): `looks good`". `what` replaces the verb, for example to name its arguments. */
 export function describeCommand(sent: SentCommand, verification: Verification, what = sent.verb): string {
   const { by, reason, pod } = sent;
   const sender = by === undefined ? 'an unnamed sender' : quote(by, MAX_NAME_LENGTH);
-  const subject = pod === undefined ? what : `${what} for pod ${quote(pod, 63)}`;
-  return `${subject} by ${sender} (${VERIFICATIONS[verification]})${reason === undefined ? '' : `: ${quote(reason)}`}`;
+  return `${describeSubject(what, pod)} by ${sender} (${VERIFICATIONS[verification]})${reason === undefined ? '' : `: ${quote(reason)}`}`;
 }

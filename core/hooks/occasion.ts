@@ -12,6 +12,8 @@ import { CAUSE_ANNOTATION, getLifecycleHookType } from './new-hook-run.ts';
 export interface HookOccasion {
   /** Such as "pre-delete hook of pod `lobby-x7k2p`". */
   subject: string;
+  /** Not quoted. `holdfast audit --pod` selects by it. */
+  pod?: string;
   cause?: string;
   /** Absent if the HookRun has no creation time. */
   createdAtMs?: number;
@@ -26,8 +28,10 @@ const LIFECYCLE_NAMES: Record<LifecycleHookType, string> = {
 export function describeOccasion(run: HookRun): HookOccasion {
   const { annotations, creationTimestamp } = run.metadata;
   const cause = annotations?.[CAUSE_ANNOTATION];
+  const pod = findHookPod(run);
   return {
     subject: describeSubject(run),
+    ...(pod && { pod }),
     ...(cause && { cause: quote(cause) }),
     ...(creationTimestamp && { createdAtMs: Date.parse(creationTimestamp) }),
   };

@@ -3,11 +3,12 @@
 import { once } from 'node:events';
 import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
+import type { AuditEntry } from '../../../core/audit/entry.ts';
 import { UserFacingError } from '../../../core/errors.ts';
-import { readAudit } from '../../client/audit/read.ts';
-import { AUDITED_KINDS, type AuditScope, isAuditedKind, selectRuns } from '../../client/audit/scope.ts';
-import { createAuditSource, type Retention } from '../../client/audit/temporal-source.ts';
-import type { AuditEntry, AuditRange, RunSelection } from '../../client/audit/types.ts';
+import { readAudit } from '../../../workers/audit/read.ts';
+import { AUDITED_KINDS, type AuditScope, isAuditedKind, selectRuns } from '../../../workers/audit/scope.ts';
+import { createAuditSource, type Retention } from '../../../workers/audit/temporal-source.ts';
+import type { AuditRange, RunSelection } from '../../../workers/audit/types.ts';
 import { findOtherCluster } from '../../client/commands/other-cluster.ts';
 import { NO_TEMPORAL_ADDRESS, requireTemporal } from '../../client/connections.ts';
 import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from '../cluster.ts';
@@ -23,6 +24,7 @@ import { type RangeFlags, readRange } from './range.ts';
 interface AuditFlags extends NamespaceFlags, TemporalFlags, OutputFlags, RangeFlags {
   allNamespaces?: boolean;
   limit?: string;
+  pod?: string;
 }
 
 interface Request {
@@ -40,6 +42,7 @@ const ENTRIES_PER_WRITE = 1_000;
 const EXAMPLES = `
 Examples:
   holdfast audit gd/lobby                   the rollouts, commands and hooks of a workload, also a deleted one
+  holdfast audit --pod zone-0               what happened to one server
   holdfast audit playerguard/world          the hooks and waits of a guard's pods
   holdfast audit vms --since 7d             what happened to the VMs of the namespace
   holdfast audit -A --since 2026-12-29T18:00 --until 2026-12-30T06:00
@@ -62,6 +65,7 @@ export function addAuditCommand(program: Command): void {
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-A, --all-namespaces', 'audit the whole cluster')
+    .option('--pod <name>', 'list only the stops, restarts, hooks and commands of this server')
     .option('--since <time>', 'start at this time, in UTC unless it has an offset, or this long ago, such as 90m or 7d')
     .option('--until <time>', 'end before this time, given like --since')
     .option(
@@ -86,7 +90,7 @@ async function readRequest(args: string[], flags: AuditFlags): Promise<Request> 
   if (kind !== undefined && !isAuditedKind(kind))
     throw invalid(`${kind} has no audit: name one of ${AUDITED_KINDS.join(', ').toLowerCase()}`);
   const namespace = allNamespaces ? undefined : (flags.namespace ?? (await readDefaultNamespace(flags)));
-  const scope = { namespace, kind, name };
+  const scope = { namespace, kind, name, pod: flags.pod };
   const runs = { ...selectRuns(scope), isSummary: format === 'table' && kind !== 'HookRun' };
   return { flags, scope, runs, range, format, limit: Number(limit) || Number.POSITIVE_INFINITY };
 }
@@ -165,6 +169,7 @@ function toNextCommand({ flags, scope, format }: Request, { until }: AuditHeader
   const target = [scope.kind?.toLowerCase(), scope.name].filter(Boolean).join('/');
   const options = Object.entries({
     '-n': scope.namespace,
+    '--pod': scope.pod,
     '--until': until,
     '--limit': flags.limit,
     '-o': format === 'table' ? undefined : format,

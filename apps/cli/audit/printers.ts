@@ -1,5 +1,5 @@
 /** Formats an audit piece by piece, so that an archive of any size needs little memory. */
-import type { AuditEntry } from '../../client/audit/types.ts';
+import type { AuditEntry } from '../../../core/audit/entry.ts';
 import { toYaml } from '../../client/yaml.ts';
 import type { Format } from '../output.ts';
 import { formatTable } from '../table.ts';

@@ -1,8 +1,8 @@
 /** The flags that choose the times of an audit. */
 
 import { UserFacingError } from '../../../core/errors.ts';
-import { isPosition } from '../../client/audit/position.ts';
-import type { AuditRange } from '../../client/audit/types.ts';
+import { isPosition } from '../../../workers/audit/position.ts';
+import type { AuditRange } from '../../../workers/audit/types.ts';
 
 export interface RangeFlags {
   since?: string;

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import type { AuditEntry } from '../../../apps/client/audit/types.ts';
+import type { AuditEntry } from '../../../core/audit/entry.ts';
 import { onPath } from '../../../tools/devstack/prerequisites.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -1,6 +1,7 @@
 /** Turns the objects of an audit into a visibility query that every store of Temporal accepts. */
-import { UserFacingError } from '../../../core/errors.ts';
-import { computeNodeBackupId, computeNodeId, hookRunId, releaseId, workloadId } from '../../../workflows/ids.ts';
+import { UserFacingError } from '../../core/errors.ts';
+import { namespaceOfWorkflow, objectIdOfWorkflow } from '../../core/util/workflow-id.ts';
+import { computeNodeBackupId, computeNodeId, hookRunId, releaseId, workloadId } from '../../workflows/ids.ts';
 import type { Run, RunSelection } from './types.ts';
 
 export const AUDITED_KINDS = [
@@ -15,6 +16,9 @@ export const AUDITED_KINDS = [
 ] as const;
 type AuditedKind = (typeof AUDITED_KINDS)[number];
 
+/** The kinds that a workflow ID can begin with. The records of a pod are found through its owner, or its name. */
+export const ENTRY_KINDS: readonly string[] = [...AUDITED_KINDS, 'Pod'];
+
 export const isAuditedKind = (kind: string): kind is AuditedKind => AUDITED_KINDS.some((each) => each === kind);
 
 /** An absent field selects all. A name needs a kind. */
@@ -22,43 +26,52 @@ export interface AuditScope {
   namespace?: string;
   kind?: AuditedKind;
   name?: string;
+  pod?: string;
 }
 
-const WORKFLOW_TYPES = ['rollout', 'hookRun', 'release', 'computeNode', 'computeNodeBackup', 'workload'];
+const WORKFLOW_TYPES = ['rollout', 'hookRun', 'release', 'computeNode', 'computeNodeBackup', 'workload', 'auditRecord'];
+/** A command that names a pod goes to a workload or its rollout. */
+const POD_WORKFLOW_TYPES = ['rollout', 'hookRun', 'workload', 'auditRecord'];
 /** Neither admits a quote or a backslash, so a name cannot change the query. `~` is in the names that an ID has shortened. */
 const NAMESPACE = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const NAME = /^[a-z0-9][a-z0-9.~-]{0,252}$/;
 
 /** @throws UserFacingError with exit code 2 if no object can have that name or namespace. */
-export function selectRuns({ namespace, kind, name }: AuditScope): RunSelection {
+export function selectRuns({ namespace, kind, name, pod }: AuditScope): RunSelection {
   if (namespace !== undefined) requireMatch('namespace', namespace, NAMESPACE);
   if (name !== undefined) requireMatch('name', name, NAME);
-  const types = `WorkflowType IN (${WORKFLOW_TYPES.map((type) => `'${type}'`).join(', ')})`;
+  if (pod !== undefined) requireMatch('pod', pod, NAME);
+  const types = `WorkflowType IN (${(pod === undefined ? WORKFLOW_TYPES : POD_WORKFLOW_TYPES).map((type) => `'${type}'`).join(', ')})`;
   const terms = listTerms({ namespace, kind, name });
   return {
     query: terms.length === 0 ? types : `${types} AND (${terms.join(' OR ')})`,
-    includes: (run) => kind === undefined || name === undefined || belongsTo(run, kind, name),
+    includes: (run) =>
+      // The query also matches by owner, which the author of a HookRun chooses.
+      (namespace === undefined || namespaceOfWorkflow(run.workflowId) === namespace) &&
+      (kind === undefined || name === undefined || belongsTo(run, kind, name)) &&
+      (pod === undefined || run.type !== 'auditRecord' || belongsTo(run, 'Pod', pod)),
+    pod,
   };
 }
 
 /** A query cannot find a name in all namespaces, because it matches only the start of an ID. */
-function belongsTo({ workflowId, owner }: Run, kind: AuditedKind, name: string): boolean {
-  const id = toWorkflowId(kind, workflowId.split('/')[1] ?? '', name);
-  return workflowId === id || workflowId === `${id}/rollout` || owner === id;
+function belongsTo({ workflowId, owner }: Run, kind: string, name: string): boolean {
+  const id = toWorkflowId(kind, namespaceOfWorkflow(workflowId), name);
+  return objectIdOfWorkflow(workflowId) === id || owner === id;
 }
 
-/** `HoldfastWorkload` adds the HookRuns that an object owns. */
+/** `HoldfastWorkload` adds the HookRuns and records that an object owns. */
 function listTerms({ namespace, kind, name }: AuditScope): string[] {
   const prefixOf = (each: string): string => `${each.toLowerCase()}/${namespace === undefined ? '' : `${namespace}/`}`;
   if (kind === undefined)
-    return namespace === undefined ? [] : AUDITED_KINDS.map((each) => `WorkflowId STARTS_WITH '${prefixOf(each)}'`);
+    return namespace === undefined ? [] : ENTRY_KINDS.map((each) => `WorkflowId STARTS_WITH '${prefixOf(each)}'`);
   if (namespace === undefined || name === undefined)
     return ['WorkflowId', 'HoldfastWorkload'].map((field) => `${field} STARTS_WITH '${prefixOf(kind)}'`);
   const id = toWorkflowId(kind, namespace, name);
   return [`WorkflowId IN ('${id}', '${id}/rollout')`, `HoldfastWorkload = '${id}'`];
 }
 
-function toWorkflowId(kind: AuditedKind, namespace: string, name: string): string {
+function toWorkflowId(kind: string, namespace: string, name: string): string {
   if (kind === 'HookRun') return hookRunId(namespace, name);
   if (kind === 'Release') return releaseId({ namespace, name });
   if (kind === 'ComputeNode') return computeNodeId({ namespace, name });

@@ -1,6 +1,9 @@
 /** Collects the entries of one run. It takes the events one by one, so that no history is held in memory. */
-import { fieldsOf } from '../../../core/util/plain-json.ts';
-import { printable } from '../../../core/util/printable.ts';
+
+import type { AuditEntry, Fact } from '../../core/audit/entry.ts';
+import { describeSubject } from '../../core/audit/sender.ts';
+import { fieldsOf } from '../../core/util/plain-json.ts';
+import { printable } from '../../core/util/printable.ts';
 import {
   describeReceived,
   namesItsCommand,
@@ -8,11 +11,20 @@ import {
   readCommand,
   readRejection,
 } from './command-facts.ts';
-import { decode, describeEvent, describeReset, describeResult, describeStart, findResult } from './event-facts.ts';
-import { beginsNotes } from './old-formats.ts';
+import {
+  decode,
+  describeEvent,
+  describeRecord,
+  describeReset,
+  describeResult,
+  describeStart,
+  findResult,
+  readInput,
+} from './event-facts.ts';
+import { beginsNotes, readOldHookPod } from './old-formats.ts';
 import { toMs, toPosition } from './position.ts';
-import { AUDITED_KINDS } from './scope.ts';
-import type { AuditEntry, Fact, HistoryEvent, Run } from './types.ts';
+import { ENTRY_KINDS } from './scope.ts';
+import type { HistoryEvent, Run } from './types.ts';
 
 interface PendingCommand extends ReceivedCommand {
   event: HistoryEvent;
@@ -22,11 +34,12 @@ interface PendingCommand extends ReceivedCommand {
 
 function objectOf(workflowId: string): Pick<AuditEntry, 'namespace' | 'kind' | 'name'> {
   const [prefix = '', namespace = '', name = ''] = printable(workflowId).split('/');
-  return { namespace, kind: AUDITED_KINDS.find((kind) => kind.toLowerCase() === prefix) ?? prefix, name };
+  return { namespace, kind: ENTRY_KINDS.find((kind) => kind.toLowerCase() === prefix) ?? prefix, name };
 }
 
 export class RunReader {
   readonly #run: Run;
+  readonly #pod: string | undefined;
   readonly #entries: AuditEntry[] = [];
   readonly #commands: PendingCommand[] = [];
   readonly #controllers = new Set<string | null | undefined>();
@@ -35,9 +48,12 @@ export class RunReader {
   /** A reset copies events from its base run, and then repeats the later commands. The base run has their entries. */
   #phase: 'copied' | 'repeated' | 'own' = 'own';
   #isSuccessfulHook = false;
+  #hookPod: unknown;
 
-  constructor(run: Run) {
+  /** With `pod`, it keeps only a hook for that pod, a record, and the commands that name the pod. */
+  constructor(run: Run, pod?: string) {
     this.#run = run;
+    this.#pod = pod;
   }
 
   add(event: HistoryEvent): void {
@@ -55,14 +71,22 @@ export class RunReader {
 
   /** In no particular order. */
   finish(): AuditEntry[] {
-    const commands = this.#commands.flatMap((command) => {
+    const pod = this.#pod;
+    const keepsAll = pod === undefined || pod === this.#hookPod || this.#run.type === 'auditRecord';
+    const received = this.#commands.filter(({ input }) => keepsAll || fieldsOf(input).pod === pod);
+    // A note is a timer, which has no field that leads to its command.
+    const subjects = received.map(({ verb }) => describeSubject(verb, pod));
+    const entries = this.#entries.filter(
+      ({ message }) => keepsAll || subjects.some((each) => message.startsWith(each)),
+    );
+    const commands = received.flatMap((command) => {
       const hasNote = command.task >= this.#firstTaskWithNotes;
       // The client of a Command is a controller, which says nothing about the user.
       const isDelivered = namesItsCommand(command) || this.#controllers.has(command.client);
       if (hasNote && isDelivered) return [];
       return [this.#toEntry(command.event, describeReceived(command, hasNote))];
     });
-    return [...this.#entries, ...commands];
+    return [...entries, ...commands];
   }
 
   /**
@@ -74,7 +98,7 @@ export class RunReader {
     const notes = entries.filter(({ type }) => type === 'Note');
     const result = notes.pop();
     const { owner } = this.#run;
-    if (!this.#isSuccessfulHook || result === undefined || typeof owner !== 'string') return entries;
+    if (!this.#isSuccessfulHook || result === undefined || owner === undefined) return entries;
     const interventions = entries.filter(({ type }) => type !== 'Start' && type !== 'Note');
     // The first note of a pod's hook says who asked for it. That of any other hook is a measurement.
     const message = notes[0] ? `${result.message}; ${notes[0].message}` : result.message;
@@ -87,6 +111,10 @@ export class RunReader {
       this.#isSuccessfulHook = fieldsOf(decode(result)).phase === 'Successful';
     const started = event.workflowExecutionStartedEventAttributes;
     if (started?.originalExecutionRunId && started.originalExecutionRunId !== this.#run.runId) this.#phase = 'copied';
+    if (started && this.#run.type === 'hookRun') {
+      const occasion = fieldsOf(readInput(event).occasion);
+      this.#hookPod = occasion.pod ?? readOldHookPod(occasion);
+    }
     const completed = event.workflowTaskCompletedEventAttributes;
     if (completed) this.#completedTasks += 1;
     const signal = event.workflowExecutionSignaledEventAttributes;
@@ -99,6 +127,7 @@ export class RunReader {
   #describeBoundary(event: HistoryEvent): Fact | undefined {
     if (this.#run.type === 'workload') return undefined;
     const started = event.workflowExecutionStartedEventAttributes;
+    if (this.#run.type === 'auditRecord') return started ? describeRecord(event) : undefined;
     if (started) return started.continuedExecutionRunId ? undefined : describeStart(event);
     const result = findResult(event);
     const hasNotes = this.#entries.some(({ type }) => type === 'Note');
@@ -114,7 +143,7 @@ export class RunReader {
     if (rejected) rejected.rejection = rejection.message;
   }
 
-  #toEntry(event: HistoryEvent, { type, message, details, client }: Fact): AuditEntry {
+  #toEntry(event: HistoryEvent, { type, message, details, client, stop }: Fact): AuditEntry {
     const workflowId = printable(this.#run.workflowId);
     const { runId } = this.#run;
     return {
@@ -124,6 +153,7 @@ export class RunReader {
       message: printable(message),
       ...(details && { details: details.map((line) => printable(line)) }),
       ...(client && { client: printable(client) }),
+      ...(stop && { stop }),
       workflowId,
       runId,
       eventId: Number(event.eventId),

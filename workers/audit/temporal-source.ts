@@ -1,7 +1,8 @@
 /** The calls that an audit makes to Temporal. Each has a deadline, and reads one page. */
 import type { Client } from '@temporalio/client';
-import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
-import { keptSinceMs } from '../../../core/installation/trial-volume.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { keptSinceMs } from '../../core/installation/trial-volume.ts';
+import { namespaceOfWorkflow } from '../../core/util/workflow-id.ts';
 import { decode } from './event-facts.ts';
 import { toMs } from './position.ts';
 import type { HistoryEvent, Run } from './types.ts';
@@ -27,6 +28,10 @@ const LIST_PAGE_SIZE = 1_000;
 const GRPC_NOT_FOUND = 5;
 
 const codeOf = (error: unknown): unknown => (error as { code?: unknown } | undefined)?.code;
+
+/** The kind in an owner reference can contain slashes, and so name another namespace. */
+const toOwner = (value: unknown, workflowId: string): string | undefined =>
+  typeof value === 'string' && namespaceOfWorkflow(value) === namespaceOfWorkflow(workflowId) ? value : undefined;
 
 export function createAuditSource({
   connection,
@@ -60,7 +65,7 @@ export function createAuditSource({
           type: type?.name ?? '',
           startMs: toMs(startTime),
           isOpen: !closeTime,
-          owner: decode(searchAttributes?.indexedFields?.HoldfastWorkload),
+          owner: toOwner(decode(searchAttributes?.indexedFields?.HoldfastWorkload), execution?.workflowId ?? ''),
         }));
     },
     async *readHistory(run) {

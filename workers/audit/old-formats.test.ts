@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { historyFromJSON } from '@temporalio/common/proto-utils';
 import { expect, test } from 'vitest';
-import { RUN } from '../../../test/support/fixtures/history-events.ts';
+import { RUN } from '../../test/support/fixtures/history-events.ts';
 import { toMs } from './position.ts';
 import { readAudit } from './read.ts';
 import { selectRuns } from './scope.ts';
@@ -13,7 +13,7 @@ import type { HistoryEvent, Run } from './types.ts';
 type StoredRun = Run & { history: HistoryEvent[] };
 
 function closedRun(release: string, type: string): StoredRun {
-  const file = new URL(`../../../test/support/fixtures/closed-histories/${release}-${type}.json.gz`, import.meta.url);
+  const file = new URL(`../../test/support/fixtures/closed-histories/${release}-${type}.json.gz`, import.meta.url);
   const history = historyFromJSON(JSON.parse(gunzipSync(readFileSync(file)).toString())).events ?? [];
   const runId = history[0]?.workflowExecutionStartedEventAttributes?.originalExecutionRunId ?? '';
   return { ...RUN, type, runId, startMs: toMs(history[0]?.eventTime), history };

@@ -1,11 +1,13 @@
 /** Finds the commands among the signals and updates of a history. Only there is the identity of their client. */
-import { toSentCommand } from '../../../core/audit/sender.ts';
-import { quote } from '../../../core/audit/text.ts';
-import { VM_COMMANDS } from '../../../core/compute-node/commands.ts';
-import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
-import { fieldsOf } from '../../../core/util/plain-json.ts';
+
+import type { Fact } from '../../core/audit/entry.ts';
+import { toSentCommand } from '../../core/audit/sender.ts';
+import { quote } from '../../core/audit/text.ts';
+import { VM_COMMANDS } from '../../core/compute-node/commands.ts';
+import { ROLLOUT_COMMANDS } from '../../core/rollout/types.ts';
+import { fieldsOf } from '../../core/util/plain-json.ts';
 import { decode, describeClient } from './event-facts.ts';
-import type { Fact, HistoryEvent } from './types.ts';
+import type { HistoryEvent } from './types.ts';
 
 const VERBS: ReadonlySet<string> = new Set([...ROLLOUT_COMMANDS, ...VM_COMMANDS]);
 

@@ -1,12 +1,19 @@
 /** Says in words what a single event of a history records. */
 
-import { NOTE_TIMER_MS, quote } from '../../../core/audit/text.ts';
-import { fieldsOf } from '../../../core/util/plain-json.ts';
-import { UNSUCCESSFUL } from '../../../core/util/run-result.ts';
+import type { Fact } from '../../core/audit/entry.ts';
+import { NOTE_TIMER_MS, quote } from '../../core/audit/text.ts';
+import { type Fields, fieldsOf, isFields } from '../../core/util/plain-json.ts';
+import { printable } from '../../core/util/printable.ts';
+import { UNSUCCESSFUL } from '../../core/util/run-result.ts';
+import { truncateText } from '../../core/util/truncate.ts';
 import { toMs } from './position.ts';
-import type { Fact, HistoryEvent } from './types.ts';
+import type { HistoryEvent } from './types.ts';
 
 type Payload = NonNullable<HistoryEvent['userMetadata']>['summary'];
+
+const FIELD_NAME = /^[a-z][a-zA-Z0-9]{0,63}$/;
+const MAX_FIELDS = 32;
+const MAX_FIELD_LENGTH = 1024;
 
 /** Undefined unless it is JSON. Any client may have sent it. */
 export function decode(payload: Payload): unknown {
@@ -27,13 +34,31 @@ export const describeClient = (identity: string | null | undefined): string =>
 
 const because = (reason: unknown): string => (typeof reason === 'string' && reason ? `: ${quote(reason)}` : '');
 
-export function describeStart({ userMetadata }: HistoryEvent): Fact {
-  const summary = decodeText(userMetadata?.summary);
-  const details = decodeText(userMetadata?.details)
+const readDetails = ({ userMetadata }: HistoryEvent): string[] =>
+  decodeText(userMetadata?.details)
     .split('\n')
     .map((line) => line.replace(/^\s*- /, '').trim())
     .filter(Boolean);
-  return { type: 'Start', message: summary ? `started: ${summary}` : 'started', details };
+
+export const readInput = (event: HistoryEvent): Fields =>
+  fieldsOf(decode(event.workflowExecutionStartedEventAttributes?.input?.payloads?.[0]));
+
+export function describeStart(event: HistoryEvent): Fact {
+  const summary = decodeText(event.userMetadata?.summary);
+  return { type: 'Start', message: summary ? `started: ${summary}` : 'started', details: readDetails(event) };
+}
+
+/** For the start of an `auditRecord`. Any client can start one, so only a bounded number of plain values is kept. */
+export function describeRecord(event: HistoryEvent): Fact {
+  const fact = { message: decodeText(event.userMetadata?.summary), details: readDetails(event) };
+  const { stop } = readInput(event);
+  if (!isFields(stop)) return { type: 'Command', ...fact };
+  const fields = Object.entries(stop).flatMap(([key, value]): [string, string | number | boolean][] => {
+    if (!FIELD_NAME.test(key)) return [];
+    if (typeof value === 'string') return [[key, printable(truncateText(value, MAX_FIELD_LENGTH))]];
+    return typeof value === 'number' || typeof value === 'boolean' ? [[key, value]] : [];
+  });
+  return { type: 'Stop', ...fact, stop: Object.fromEntries(fields.slice(0, MAX_FIELDS)) };
 }
 
 /** Undefined unless the event closes a run with its result, as a success or not. */

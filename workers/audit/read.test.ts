@@ -1,10 +1,11 @@
 import { msToTs } from '@temporalio/common';
 import { expect, test } from 'vitest';
-import { events, RUN } from '../../../test/support/fixtures/history-events.ts';
+import type { AuditEntry } from '../../core/audit/entry.ts';
+import { events, RUN } from '../../test/support/fixtures/history-events.ts';
 import { readAudit } from './read.ts';
 import { selectRuns } from './scope.ts';
 import type { AuditSource } from './temporal-source.ts';
-import type { AuditEntry, AuditRange, HistoryEvent, Run } from './types.ts';
+import type { AuditRange, HistoryEvent, Run } from './types.ts';
 
 const MINUTE = 60_000;
 

@@ -2,10 +2,12 @@
  * Merges the entries of all runs in order of time. It reads the runs in the order of their starts, so an entry is final
  * once the next run starts later. A caller that stops after one page has therefore read few histories.
  */
+
+import type { AuditEntry } from '../../core/audit/entry.ts';
 import { positionMs, toMs } from './position.ts';
 import { RunReader } from './run-reader.ts';
 import type { AuditSource } from './temporal-source.ts';
-import type { AuditEntry, AuditRange, Run, RunSelection } from './types.ts';
+import type { AuditRange, Run, RunSelection } from './types.ts';
 
 const CONCURRENT_HISTORIES = 8;
 /** About 15 MB. With more runs, the list is read again for each batch. */
@@ -38,7 +40,7 @@ export async function* readAudit(
       const finalBeforeMs = (runs[0]?.startMs ?? 0) - LIST_SLACK_MS;
       const firstOpen = pending.findIndex(({ position }) => positionMs(position) >= finalBeforeMs);
       yield* pending.splice(0, firstOpen < 0 ? pending.length : firstOpen);
-      const read = await Promise.all(runs.map((run) => readRun(source, run, range, selection.isSummary)));
+      const read = await Promise.all(runs.map((run) => readRun(source, run, range, selection)));
       pending = pending.concat(read.flat()).sort(byPosition);
     }
   }
@@ -68,12 +70,12 @@ async function readRun(
   source: AuditSource,
   run: Run,
   range: Required<AuditRange>,
-  isSummary = false,
+  { isSummary, pod }: RunSelection,
 ): Promise<AuditEntry[]> {
   const { sinceMs, untilMs, after } = range;
   // Most open runs belong to idle objects.
   if (run.isOpen && run.startMs < sinceMs && (await source.readLastEventMs(run)) < sinceMs) return [];
-  const reader = new RunReader(run);
+  const reader = new RunReader(run, pod);
   for await (const events of source.readHistory(run)) {
     for (const event of events) reader.add(event);
     if (toMs(events.at(-1)?.eventTime) > untilMs + EVENT_SLACK_MS) break;

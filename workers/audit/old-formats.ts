@@ -2,9 +2,9 @@
  * Tells where the notes of a history begin. A run with the format memo has them from its start, and an earlier run from
  * its patch marker on. Releases before 0.6.0 wrote none, so the audit describes their commands from the signals and updates.
  */
-import { fieldsOf } from '../../../core/util/plain-json.ts';
-import { hasFormat } from '../../../workflows/old-formats.ts';
-import { decode } from './event-facts.ts';
+import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
+import { hasFormat } from '../../workflows/old-formats.ts';
+import { decode, readInput } from './event-facts.ts';
 import type { HistoryEvent } from './types.ts';
 
 /** The ID of that marker. */
@@ -18,6 +18,9 @@ export function beginsNotes(event: HistoryEvent): boolean {
   if (patch) return fieldsOf(decode(patch)).id === NOTES_PATCH;
   const started = event.workflowExecutionStartedEventAttributes;
   if (hasFormat(started?.memo?.fields ?? undefined)) return true;
-  const input = started?.input?.payloads?.[0];
-  return input !== undefined && Number(fieldsOf(fieldsOf(decode(input)).start).rulesVersion) >= NOTES_ROLLOUT_VERSION;
+  return Boolean(started) && Number(fieldsOf(readInput(event).start).rulesVersion) >= NOTES_ROLLOUT_VERSION;
 }
+
+/** The occasion of a hook from 0.10 or earlier has its pod only at the end of its subject. */
+export const readOldHookPod = ({ subject }: Fields): string | undefined =>
+  typeof subject === 'string' ? / pod `([^`]+)`$/.exec(subject)?.[1] : undefined;

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
-import { events, RUN } from '../../../test/support/fixtures/history-events.ts';
+import type { AuditEntry } from '../../core/audit/entry.ts';
+import { describeCommand } from '../../core/audit/sender.ts';
+import { events, RUN } from '../../test/support/fixtures/history-events.ts';
 import { RunReader } from './run-reader.ts';
-import type { AuditEntry, HistoryEvent, Run } from './types.ts';
+import type { HistoryEvent, Run } from './types.ts';
 
 function read(history: readonly HistoryEvent[], run: Partial<Run> = {}): AuditEntry[] {
   const reader = new RunReader({ ...RUN, ...run });
@@ -121,4 +123,50 @@ test('a run that failed with a result has ended, and its note says how', () => {
   const end = { workflowExecutionFailedEventAttributes: { failure } };
   expect(messages([task, note('ended as Aborted: why'), end])).toEqual(['ended as Aborted: why']);
   expect(messages([task, end])).toEqual(['ended as Aborted']);
+});
+
+const withInput = (value: unknown): object => ({ input: { payloads: [{ data: Buffer.from(JSON.stringify(value)) }] } });
+const RECORD = { type: 'auditRecord', workflowId: 'pod/games/zone-0/1' };
+
+test('a record is one entry, which is a stop if it has one', () => {
+  const stop = { pod: 'zone-0', players: 7, isForced: true };
+  expect(read([started('stopped', '- by `ana`', withInput({ stop })), task, completed], RECORD)).toMatchObject([
+    { type: 'Stop', kind: 'Pod', name: 'zone-0', message: 'stopped', details: ['by `ana`'], stop },
+  ]);
+  for (const input of [{}, null, 'stop', { stop: [1] }, { stop: 'x' }])
+    expect(read([started('restart', '', withInput(input)), task, completed], RECORD)).toMatchObject([
+      { type: 'Command', message: 'restart' },
+    ]);
+});
+
+test('a stop keeps only a bounded number of plain values', () => {
+  const many = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`f${index}`, 'x'.repeat(5000)]));
+  const stop = { reason: 'a\u001b[2J\u202eb', 'k\u001b': 1, ['__proto__']: 1, nested: {}, none: null, ...many };
+  const fields = Object.entries(read([started('', '', withInput({ stop }))], RECORD)[0]!.stop!);
+  expect(fields.slice(0, 2)).toEqual([
+    ['reason', 'a [2J b'],
+    ['f0', `${'x'.repeat(1023)}…`],
+  ]);
+  expect(fields).toHaveLength(32);
+});
+
+test("a pod's audit has its hooks and the commands that name it", () => {
+  const ofPod = (type: string, ...history: HistoryEvent[]): string[] => {
+    const reader = new RunReader({ ...RUN, type }, 'zone-1');
+    for (const event of history) reader.add(event);
+    return reader.finish().map(({ message }) => message);
+  };
+  const hook = (occasion: object): string[] =>
+    ofPod('hookRun', started('', '', withInput({ occasion })), note('passed'));
+  expect(hook({ pod: 'zone-1' })).toEqual(['started', 'passed']);
+  expect(hook({ subject: 'pre-delete hook of pod `zone-1`' })).toEqual(['started', 'passed']);
+  expect(hook({ pod: 'zone-10' })).toEqual([]);
+  expect(hook({ subject: 'HookRun `zone-1`' })).toEqual([]);
+  const skip = (pod: string): HistoryEvent[] => [
+    update('skip', 'worker', { pod }),
+    note(describeCommand({ verb: 'skip', pod, by: 'ana', reason: 'zone-1' }, 'yes')),
+  ];
+  expect(ofPod('workload', task, marker, ...skip('zone-10'), ...skip('zone-1'), signal('abort', 'cli'))).toEqual([
+    'skip for pod `zone-1` by `ana` (verified): `zone-1`',
+  ]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { RUN } from '../../../test/support/fixtures/history-events.ts';
-import { rolloutId } from '../../../workflows/ids.ts';
+import { RUN } from '../../test/support/fixtures/history-events.ts';
+import { rolloutId } from '../../workflows/ids.ts';
 import { selectRuns } from './scope.ts';
 
 test.each(["x' OR WorkflowId != 'y", 'x\\', 'x%', ''])('%j cannot enter a query', (text) => {
@@ -19,4 +19,17 @@ test('a name in all namespaces selects its runs and those of its hooks', () => {
   const hook = { ...RUN, workflowId: 'hookrun/eu/check' };
   const runs = [RUN, { ...hook, owner: 'gamedeployment/eu/lobby' }, { ...hook, owner: 'gamedeployment/eu/lobby-2' }];
   expect(runs.map(includes)).toEqual([true, true, false]);
+});
+
+test('an owner brings in no run of another namespace', () => {
+  const hook = { ...RUN, workflowId: 'hookrun/other/check', owner: 'gamedeployment/games/lobby' };
+  for (const scope of [{}, { kind: 'GameDeployment' }, { kind: 'GameDeployment', name: 'lobby' }] as const)
+    expect([RUN, hook].map(selectRuns({ namespace: 'games', ...scope }).includes)).toEqual([true, false]);
+});
+
+test("a pod selects its own records, and not its owner's", () => {
+  const ids = ['pod/games/zone-1/a', 'pod/games/zone-10/a', 'gamestatefulset/games/zone/a'];
+  const { includes, query } = selectRuns({ namespace: 'games', pod: 'zone-1' });
+  expect(ids.map((workflowId) => includes({ ...RUN, type: 'auditRecord', workflowId }))).toEqual([true, false, false]);
+  expect(query).toContain("STARTS_WITH 'pod/games/'");
 });
