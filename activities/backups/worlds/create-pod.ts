@@ -43,11 +43,11 @@ export async function describePod(
 ): Promise<ResticPodInput | undefined> {
   const { image, local } = ports;
   const { site, source, siblings } = observation;
-  const { claim } = site;
+  const { claim, writers } = site;
   const repository = isOpen(backup) ? observation.repository.object : source?.repository;
   if (image === undefined) throw new StepError(NO_IMAGE);
   if (claim === undefined || repository === undefined) return undefined;
-  const pod = site.writers.find(isServer) ?? site.writers[0];
+  const pod = writers.find(isServer) ?? writers[0];
   const origin = source?.backup?.status?.snapshot?.world;
   const node = await findNode(ports, site);
   const { server: known } = backup.status;
@@ -55,7 +55,18 @@ export async function describePod(
   const lastKnown = siblings.findLast(({ status }) => status?.server)?.status?.server;
   const server = known ?? template?.server ?? origin?.server ?? lastKnown;
   const spec = pod?.spec ?? template?.spec;
-  return describeWorldPod({ backup, repository, claim, siblings, server, spec, node, image, clusterUid: local.uid });
+  return describeWorldPod({
+    backup,
+    repository,
+    claim,
+    siblings,
+    writers,
+    server,
+    spec,
+    node,
+    image,
+    clusterUid: local.uid,
+  });
 }
 
 /** A volume that is neither local nor in use is left to the scheduler. */

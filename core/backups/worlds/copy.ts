@@ -4,7 +4,7 @@
  */
 import type { BackupStatus, BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
-import { isTerminating } from '../../pods/predicates.ts';
+import { isActive, isTerminating } from '../../pods/predicates.ts';
 import {
   type Backup,
   type BackupPlanOptions,
@@ -49,7 +49,8 @@ export const needsFinalizer = ({ spec }: Backup): boolean => (spec.hooks ?? spec
 export function consistencyOf({ spec, status: { hold } }: Backup, site: Site): 'Stopped' | 'Held' | 'Running' {
   if (site.writers.length === 0) return 'Stopped';
   const pod = hold?.stage === 'Held' && spec.hooks?.before && findHeldPod(hold, site);
-  return pod && processOf(pod, spec.claim ?? '') === hold.process ? 'Held' : 'Running';
+  // Many games save when they stop, even if their saving is off.
+  return pod && isActive(pod) && processOf(pod, spec.claim ?? '') === hold.process ? 'Held' : 'Running';
 }
 
 export function advanceCopy(backup: Backup, observation: WorldObservation, options: BackupPlanOptions): BackupStatus {

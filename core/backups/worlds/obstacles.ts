@@ -2,16 +2,32 @@
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Cause } from '../../cause.ts';
 import { isActive, isTerminating } from '../../pods/predicates.ts';
-import { type Backup, isOpen } from '../../restic/backup.ts';
+import { type Backup, compareAge, isOpen, isRestoreOpen } from '../../restic/backup.ts';
 import { isHalfRestored } from '../../restic/claim-lock.ts';
 import { isGoodBackup } from '../../restic/listed.ts';
 import { findRepositoryObstacle } from '../../restic/queue.ts';
-import type { Site, WorldObservation } from './observation.ts';
+import { needsLock, type Site, type WorldObservation } from './observation.ts';
 import { isServer, workloadOf } from './servers.ts';
 
 /** Between two attempts of a failing `after`, other backups may run. */
 export const usesClaim = ({ status }: ComputeNodeBackup): boolean =>
   status?.transfer !== undefined || (status?.hold !== undefined && status.hold.failedAt === undefined);
+
+const isRestoring = (backup: ComputeNodeBackup): boolean => isHalfRestored(backup) && isRestoreOpen(backup);
+
+const isLastBackup = (backup: ComputeNodeBackup): boolean => backup.spec.atStop?.when === 'After' && isOpen(backup);
+
+/** Nothing copies a claim between the attempts of its restore, and no restore begins before a stopped server has its backup. */
+const rankOf = (backup: ComputeNodeBackup): number =>
+  [isRestoring(backup), isLastBackup(backup), needsLock(backup), true].indexOf(true);
+
+/** Two backups that begin at the same time both step back. Without an order, they could do so for ever. */
+function isAhead(other: ComputeNodeBackup, backup: Backup): boolean {
+  const { status } = other;
+  const isWaiting =
+    isRestoring(other) || isLastBackup(other) || (status?.restore ?? status)?.reason === 'WaitingForCopy';
+  return isWaiting && !backup.status.transfer && (rankOf(other) - rankOf(backup) || compareAge(other, backup)) < 0;
+}
 
 /** Needs no `site`, so a long queue costs no requests. A backup asks again once its transfer is stored. */
 export function findTurnObstacle(backup: Backup, observation: WorldObservation): Cause | undefined {
@@ -21,7 +37,7 @@ export function findTurnObstacle(backup: Backup, observation: WorldObservation):
     if (obstacle !== undefined) return obstacle;
   } else if (source?.repository?.status?.task?.removesData)
     return { reason: 'WaitingForMaintenance', message: 'The repository is removing old backups' };
-  const other = siblings.find(usesClaim);
+  const other = siblings.find((each) => usesClaim(each) || isAhead(each, backup));
   return other && { reason: 'WaitingForCopy', message: `ComputeNodeBackup ${other.metadata.name} uses the claim` };
 }
 

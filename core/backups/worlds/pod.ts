@@ -3,7 +3,7 @@ import { COMPUTE_API_VERSION, COMPUTE_NODE_BACKUP, MAX_CLAIM_LABELS } from '../.
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
-import type { PersistentVolumeClaim, PodSpec } from '../../../crds/kubernetes.ts';
+import type { PersistentVolumeClaim, Pod, PodSpec } from '../../../crds/kubernetes.ts';
 import { type Backup, isOpen } from '../../restic/backup.ts';
 import { findNewestGoodBackup, SCHEDULE_LABEL } from '../../restic/listed.ts';
 import { BACKUP_LABEL } from '../../restic/names.ts';
@@ -11,7 +11,7 @@ import { locationOf, type ResticData, type ResticImage, type ResticPodInput } fr
 import { RESTIC_DIRECTORIES, type ResticTask } from '../../restic/protocol.ts';
 import { WORLD_FOLDER } from '../../restic/record.ts';
 import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
-import { worldIdOf, worldPodName } from './observation.ts';
+import { needsLock, worldIdOf, worldPodName } from './observation.ts';
 
 export interface WorldPodInput {
   backup: Backup;
@@ -19,6 +19,7 @@ export interface WorldPodInput {
   repository: ComputeBackupRepository;
   claim: PersistentVolumeClaim;
   siblings: readonly ComputeNodeBackup[];
+  writers: readonly Pod[];
   server: RecordedServer | undefined;
   /** Of the server's pod or template. It says where the claim can be mounted. */
   spec: PodSpec | undefined;
@@ -55,14 +56,15 @@ export function describeWorldPod(input: WorldPodInput): ResticPodInput {
 /** A backup that a stop has taken while it waited is at most this old, if the one after the stop relies on its check. */
 const TRUSTED_MS = 86_400_000;
 
-function describeTask({ backup, repository, claim, siblings, server, clusterUid }: WorldPodInput): ResticTask {
+function describeTask({ backup, repository, claim, siblings, writers, server, clusterUid }: WorldPodInput): ResticTask {
   const { metadata, spec, status } = backup;
   const base = { id: status.transfer?.id ?? '', ...locationOf(repository) };
   if (!isOpen(backup)) return { ...base, kind: 'WorldRestore', snapshot: status.restore?.snapshot ?? '' };
   const identity = { name: claim.metadata.name, uuid: worldIdOf(claim) };
   const earlier = siblings.filter((each) => each.spec.repository === spec.repository);
   const parent = findNewestGoodBackup(earlier, identity);
-  const isAfterStop = spec.atStop?.when === 'After' || spec.stop !== undefined;
+  // The server of a lost node may still run.
+  const isAfterStop = needsLock(backup) && !writers.some((pod) => pod.metadata.uid === server?.podUid);
   const ageMs = Date.parse(status.startedAt ?? '') - Date.parse(parent?.status?.startedAt ?? '');
   const { storageClassName, accessModes = [], resources } = claim.spec ?? {};
   return {

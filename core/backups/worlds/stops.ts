@@ -116,7 +116,11 @@ function planLastBackup(pod: Pod, claim: string, { listBackups, findClaim }: Sto
   const history = listAtStops(backups);
   const own = history.filter(({ spec }) => spec.atStop?.server.podUid === pod.metadata.uid);
   const last = own.filter(({ spec }) => spec.atStop?.when === 'After');
-  if (last.length > 0) return last.some((backup) => lockOf(backup) === 'all') ? [] : 'done';
+  if (last.some((backup) => lockOf(backup) === 'all')) return [];
+  // A node that was lost has returned, and its server has saved since that copy began.
+  const isOutdated = ({ status }: ComputeNodeBackup) =>
+    isTerminal(pod) && status?.snapshot && !status.snapshot.world?.isAfterStop;
+  if (!last.every(isOutdated)) return 'done';
   // The world is down, and would wait for its turn behind these.
   const late = own.filter((backup) => isOpen(backup) && backup.status?.phase !== 'Copying');
   const cancel = late.map((backup): StopWrite => ({ kind: 'delete', backup }));

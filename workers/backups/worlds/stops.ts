@@ -46,17 +46,23 @@ export function backUpAtStops(ports: StopPorts): () => void {
       servers.onChange(({ object }) => queue.addAfter(keyOf(object.metadata.namespace), DELAY_MS)),
       backups.onChange(({ object }) => queue.addAfter(keyOf(object.metadata.namespace), DELAY_MS)),
     ],
-    async reconcile({ namespace }, signal) {
-      const observation = observeStops(ports, namespace);
-      if (observation === undefined) return;
-      const writes = [
-        ...observation.locks.flatMap((lock) => planLock(lock, observation)),
-        ...observation.pods.flatMap((pod) => planStop(pod, observation)),
-      ];
-      await settleEach(writes, (each) => write(ports, each, signal));
-      if (writes.some(({ kind }) => kind === 'lock')) await wakeRefused(ports, namespace, signal);
-    },
+    reconcile: ({ namespace }, signal) => reconcileStops(ports, namespace, signal),
   });
+}
+
+export async function reconcileStops(
+  ports: StopPorts,
+  namespace: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const observation = observeStops(ports, namespace);
+  if (observation === undefined) return;
+  const writes = [
+    ...observation.locks.flatMap((lock) => planLock(lock, observation)),
+    ...observation.pods.flatMap((pod) => planStop(pod, observation)),
+  ];
+  await settleEach(writes, (each) => write(ports, each, signal));
+  if (writes.some(({ kind }) => kind === 'lock')) await wakeRefused(ports, namespace, signal);
 }
 
 /** Undefined while a cache is not current, because a claim or a backup that it lacks would count as gone. */
