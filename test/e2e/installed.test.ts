@@ -10,6 +10,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Player } from '../../tools/devstack/arena/client.ts';
 import { gameImage } from '../../tools/devstack/arena/image.ts';
 import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
+import { gameStatefulSet, podSpec } from '../../tools/devstack/games/converting-game.ts';
 import { publishShop } from '../../tools/devstack/gateway/shop.ts';
 import { startTraefik } from '../../tools/devstack/gateway/traefik.ts';
 import { S3_PREREQUISITES } from '../../tools/devstack/s3.ts';
@@ -56,6 +57,7 @@ import {
   startCounting,
 } from './vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
+import { World } from './world-backups/game.ts';
 
 describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed with Helm', () => {
   // A second replica would unpack the largest image once more. helm.full.test.ts has two.
@@ -178,6 +180,20 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     expect(await player.send('version')).toBe('1');
     player.close();
     await waitForRemoval(cluster, pod.metadata.name);
+  });
+
+  test.concurrent('a rollback returns a converted world together with its version', async () => {
+    const world = new World(cluster);
+    const apply = (version: number) => cluster.apply(gameStatefulSet(podSpec(version, { user: {} })));
+    await Promise.all([apply(1), repository()]);
+    const first = await world.waitForServer();
+    await world.build('castle');
+    await apply(2);
+    const second = await world.waitForServer(first.pod);
+    expect(second.loaded).toBe('2 intact castle');
+    await cluster.waitFor('gamestatefulset/world', 'Ready');
+    await cluster.holdfast('rollback', 'gamestatefulset/world', '--with-worlds', '--yes');
+    expect((await world.waitForServer(second.pod)).loaded).toBe('1 intact castle');
   });
 
   test.concurrent('a VM keeps its data through a stop and a start, and its disk until that is erased', async ({

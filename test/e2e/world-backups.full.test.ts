@@ -116,6 +116,8 @@ describeWith([...REAL_NODE_PREREQUISITES, ...S3_PREREQUISITES], 'the backups of 
       .toMatchObject({ message: expect.stringContaining('closed') });
     await world.run('rmdir /data/closed');
     expect((await world.waitForServer(second.pod)).loaded).toBe('2 intact');
+    // Its pods end first, and no backup can be created any more.
+    await games.admin.kubectl('delete', 'namespace', user.namespace);
   });
 
   test.concurrent('a guarded chart that runs as root is restored after its player has left, and the restore is undone', async (context) => {

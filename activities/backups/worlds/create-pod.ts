@@ -5,7 +5,7 @@ import { describeWorldPod } from '../../../core/backups/worlds/pod.ts';
 import { isServer, readUser, writesToClaim } from '../../../core/backups/worlds/servers.ts';
 import { isLocalTo } from '../../../core/pods/local-worlds.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
-import { type Backup, isOpen } from '../../../core/restic/backup.ts';
+import { type Backup, compareAge, isOpen } from '../../../core/restic/backup.ts';
 import { type ResticPodInput, renderResticPod } from '../../../core/restic/pod.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
@@ -52,8 +52,10 @@ export async function describePod(
   const node = await findNode(ports, site);
   const { server: known } = backup.status;
   const template = pod || (known && node) ? undefined : await findTemplate(ports, backup, origin?.name);
-  const lastKnown = siblings.findLast(({ status }) => status?.server)?.status?.server;
-  const server = known ?? template?.server ?? origin?.server ?? lastKnown;
+  const earlier = origin?.server ?? siblings.toSorted(compareAge).findLast(({ status }) => status?.server)?.status?.server;
+  // A template that names no user leaves that to its image or its cluster. Which server has run last is not known.
+  const guess = earlier && { ...earlier, pod: undefined, podUid: undefined, revision: undefined, image: undefined };
+  const server = known ?? (template?.server.runAsUser ? template.server : (guess ?? template?.server));
   const spec = pod?.spec ?? template?.spec;
   return describeWorldPod({
     backup,

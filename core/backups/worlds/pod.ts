@@ -58,7 +58,8 @@ const TRUSTED_MS = 86_400_000;
 
 function describeTask({ backup, repository, claim, siblings, writers, server, clusterUid }: WorldPodInput): ResticTask {
   const { metadata, spec, status } = backup;
-  const base = { id: status.transfer?.id ?? '', ...locationOf(repository) };
+  // Without a transfer, the pod is only for a dry run.
+  const base = { id: status.transfer?.id ?? metadata.uid ?? '', ...locationOf(repository) };
   if (!isOpen(backup)) return { ...base, kind: 'WorldRestore', snapshot: status.restore?.snapshot ?? '' };
   const identity = { name: claim.metadata.name, uuid: worldIdOf(claim) };
   const earlier = siblings.filter((each) => each.spec.repository === spec.repository);
@@ -108,7 +109,9 @@ function describeData({ backup, claim, server }: WorldPodInput): ResticData {
       // With `fsGroup`, the kubelet may change the files of a running game.
       ...(readOnly
         ? { supplementalGroups: [...supplementalGroups, fsGroup ?? []].flat() }
-        : { supplementalGroups, fsGroup, fsGroupChangePolicy: 'OnRootMismatch' }),
+        : { supplementalGroups, fsGroup }),
+      // OpenShift gives every pod an `fsGroup`.
+      fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
   };

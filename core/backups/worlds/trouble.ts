@@ -4,7 +4,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { type Creator, draftPods } from '../../admission/start-wait.ts';
 import type { Cause } from '../../cause.ts';
 import { resolveReplicas } from '../../kinds.ts';
-import { isActive, isReady } from '../../pods/predicates.ts';
+import { awaitsBackup, isActive, isReady } from '../../pods/predicates.ts';
 import { listWorlds } from '../../pods/worlds.ts';
 import { isOpen } from '../../restic/backup.ts';
 import { describeLock, type LockCause, refuses } from '../../restic/claim-lock.ts';
@@ -35,6 +35,6 @@ export function findBackupFailure(
     const last = listAtStops(listBackups(claim)).find((backup) => !isOpen(backup) || backup.status?.blockedSince);
     if (last && (hasFailed(last) || isOpen(last))) return { reason: 'BackupFailed', message: describeFailure(last) };
   }
-  const pod = pods.find((each) => isActive(each) && isReady(each) && listOwnClaims(each).length === 0);
+  const pod = pods.find((each) => isActive(each) && isReady(each) && awaitsBackup(each) && listOwnClaims(each).length === 0);
   return pod && { reason: 'NoOwnClaim', message: describeNoClaim(pod) };
 }

@@ -59,7 +59,7 @@ export async function createDeveloper(
       console.log(await kubectl('get', 'events'));
       console.log(await admin.kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
     }
-    await kubectl('delete', 'namespace', namespace, '--wait=false');
+    await kubectl('delete', 'namespace', namespace, '--wait=false', '--ignore-not-found');
   });
   await kubectl('create', 'serviceaccount', 'developer');
   for (const role of ['edit', 'holdfast-hook-author'])
