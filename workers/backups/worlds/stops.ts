@@ -8,14 +8,17 @@ import {
   type StopObservation,
   type StopWrite,
 } from '../../../core/backups/worlds/stops.ts';
-import { isNodeReady, isTerminating } from '../../../core/pods/predicates.ts';
+import { awaitsBackup, isNodeReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { lockOf } from '../../../core/restic/claim-lock.ts';
 import { EARLY_BACKUP_ANNOTATION } from '../../../core/restic/on-stop.ts';
 import { LOCK_LABEL } from '../../../crds/api.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { recordWarning } from '../../../kubernetes/event-recorder.ts';
 import { ensure, remove, whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { computeNodeBackups, pods } from '../../../kubernetes/resource-types.ts';
+import { computeNodeBackups, namespaces, pods } from '../../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import { wakeRefused } from '../../guards/worlds.ts';
 import { type Key, startLoop } from '../../reconcile-loop.ts';
@@ -60,9 +63,22 @@ export async function reconcileStops(
   const writes = [
     ...observation.locks.flatMap((lock) => planLock(lock, observation)),
     ...observation.pods.flatMap((pod) => planStop(pod, observation)),
+    ...(await planDeletedNamespace(ports, observation.pods, signal)),
   ];
   await settleEach(writes, (each) => write(ports, each, signal));
   if (writes.some(({ kind }) => kind === 'lock')) await wakeRefused(ports, namespace, signal);
+}
+
+/** The claims of such a namespace are deleted only after its pods, and it accepts no backup meanwhile. */
+async function planDeletedNamespace(
+  { client }: StopPorts,
+  servers: readonly Pod[],
+  signal: AbortSignal,
+): Promise<StopWrite[]> {
+  const ending = servers.filter((pod) => awaitsBackup(pod) && isTerminating(pod));
+  const name = ending[0]?.metadata.namespace;
+  const isDeleted = name !== undefined && isTerminating(await client.get(namespaces, { name }, { signal }));
+  return isDeleted ? ending.map((pod) => ({ kind: 'release', pod })) : [];
 }
 
 /** Undefined while a cache is not current, because a claim or a backup that it lacks would count as gone. */
@@ -80,7 +96,8 @@ export function observeStops(ports: StopPorts, namespace: string | undefined): S
   };
 }
 
-async function write({ client, backups }: StopPorts, change: StopWrite, signal: AbortSignal): Promise<void> {
+async function write(ports: StopPorts, change: StopWrite, signal: AbortSignal): Promise<void> {
+  const { client, backups } = ports;
   if ('pod' in change) {
     const { pod } = change;
     const body =
@@ -95,7 +112,18 @@ async function write({ client, backups }: StopPorts, change: StopWrite, signal: 
     const labels = { [LOCK_LABEL]: change.mode ?? null };
     await client.patch(computeNodeBackups, metadata, mergePatch(metadata, { metadata: { labels } }), { signal });
   } else if (change.kind === 'create') {
-    const created = await ensure(client, computeNodeBackups, backup, { signal });
+    const created = await ensure(client, computeNodeBackups, backup, { signal }).catch((error) => {
+      if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) warnOfRefusal(ports, backup, error.message);
+      throw error;
+    });
     if (created) await whenCached(backups, created);
   } else if (!isTerminating(backup)) await remove(client, computeNodeBackups, metadata, { uid: metadata.uid, signal });
+}
+
+/** A quota or a policy can refuse the backup. No object would then say why its server waits. */
+function warnOfRefusal({ recorder }: StopPorts, { metadata, spec }: ComputeNodeBackup, cause: string): void {
+  const { pod: name = '', podUid: uid } = spec.atStop?.server ?? {};
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: metadata.namespace, name, uid } };
+  const message = `This pod waits for a backup of the claim ${spec.claim}, which cannot be created: ${cause}`;
+  recordWarning(recorder, pod, 'BackUp', { reason: 'BackupRefused', message });
 }
