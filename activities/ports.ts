@@ -25,6 +25,7 @@ import type { AgonesSdk } from './pods/agones-sdk.ts';
 import type { EndedPods } from './pods/ended-pods.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
+import type { StoreRecord } from './records/store.ts';
 import type { RolloutKey } from './rollout/types.ts';
 import type { Endpoints } from './workload/endpoints.ts';
 import type { WorkloadKey } from './workload/types.ts';
@@ -146,6 +147,8 @@ export interface Ports {
   queryPlayers?: QueryPlayers;
   /** Without it, a move that cuts players off records no Warning. */
   recorder?: Pick<EventRecorder, 'record'>;
+  /** Without it, no stop reaches the audit. */
+  storeRecord?: StoreRecord;
   /** Whether the admission policy for claims was missing at the last check. */
   isClaimPolicyMissing?: () => boolean;
   /** Has a workflow rebuilt, if it proves to be behind its object. Returns at once. */

@@ -53,6 +53,7 @@ export const HOLDFAST_GROUP = 'holdfast.dev';
 export const HOLDFAST_API_VERSION = `${HOLDFAST_GROUP}/${API_VERSION_NAME}` as const;
 export const COMMAND = { kind: 'Command', plural: 'commands', singular: 'command' } as const;
 export const RELEASE = { kind: 'Release', plural: 'releases', singular: 'release' } as const;
+export const AUDIT_RECORD = { kind: 'AuditRecord', plural: 'auditrecords', singular: 'auditrecord' } as const;
 export const NOTIFIER = { kind: 'Notifier', plural: 'notifiers', singular: 'notifier' } as const;
 export const PLAYER_GUARD = { kind: 'PlayerGuard', plural: 'playerguards', singular: 'playerguard' } as const;
 /** The ValidatingAdmissionPolicy, and its binding, that authorize Commands. */
@@ -134,6 +135,8 @@ export const PROTECTED_LABEL = 'holdfast.dev/protected';
 export const SERVERS_FINALIZER = 'holdfast.dev/wait-for-servers';
 /** On a pod, with its own UID: the leader is to delete it as soon as it may stop. `holdfast restart --pod` writes it. */
 export const RESTART_REQUESTED_ANNOTATION = 'holdfast.dev/restart-requested';
+/** On a pod or a game workload: who has asked for its stop, and why. */
+export const STOP_REQUEST_ANNOTATION = 'holdfast.dev/stop-request';
 /** "true" on a server that is in use. A PodDisruptionBudget selects it, so that preemption takes other pods first. */
 export const HELD_LABEL = 'holdfast.dev/held';
 export const IN_USE_BUDGET = 'holdfast-in-use';

@@ -26,15 +26,15 @@ const specShape = z.object({
   target: z
     .object({
       kind: z
-        .enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode', 'Release'])
+        .enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode', 'Release', 'PlayerGuard'])
         .describe('Kind of the target.'),
       name: objectName.describe('Name of the target.'),
     })
-    .describe('The workload, VM or Release, in the same namespace.'),
+    .describe('The workload, guard, VM or Release, in the same namespace.'),
   verb: z
     .enum(COMMAND_VERBS)
     .describe(
-      'The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.',
+      'The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs, and `restart` also for game workloads and guards.',
     ),
   user: z.string().min(1).max(512).describe("The sender's user name, as `kubectl auth whoami` prints it."),
   reason: z.string().max(1024).optional().describe('Recorded with the command.'),
@@ -53,7 +53,10 @@ const specShape = z.object({
     .boolean()
     .optional()
     .describe('For `admit`: takes the admission back, so that the rollout waits for another one.'),
-  pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
+  pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod, and `restart` only to this server.'),
+  podUid: z.string().max(64).optional().describe("For `restart`: leaves that pod's successor alone."),
+  inPlace: z.boolean().optional().describe('For `restart` of a whole game workload: keeps the pods.'),
+  skipHook: z.boolean().optional().describe('For `restart` with `force`: the hook gets no last attempt.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
   cd: z.boolean().optional().describe('For `start` and `restart`: boots from the CD of `spec.cdrom`, this one time.'),
@@ -75,7 +78,7 @@ const specShape = z.object({
     .boolean()
     .optional()
     .describe(
-      'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off.',
+      'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off. For `restart` of a pod: cuts its players off, and also needs `delete` on it.',
     ),
   notAfter: timestamp
     .optional()
@@ -88,6 +91,21 @@ export type CommandSpec = z.infer<typeof specShape>;
 
 const IS_VM = "self.target.kind == 'ComputeNode'";
 const isVm = ({ target }: CommandSpec): boolean => target.kind === 'ComputeNode';
+
+const WITH_SERVERS: readonly string[] = ['GameDeployment', 'GameStatefulSet', 'PlayerGuard'];
+const IS_RESTART = `self.verb == 'restart' && self.target.kind in ${JSON.stringify(WITH_SERVERS)}`;
+
+/** The controller carries these out itself, so they need no Temporal. */
+export const isServerRestart = ({ verb, target }: CommandSpec): boolean =>
+  verb === 'restart' && WITH_SERVERS.includes(target.kind);
+
+const onlyForRestarts = (field: keyof CommandSpec, needed: keyof CommandSpec): Rule<CommandSpec> => ({
+  cel: `!has(self.${field}) || ${IS_RESTART} && has(self.${needed})`,
+  message: `The field ${field} applies only to the restart of a server, with the field ${needed}.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (spec) => spec[field] === undefined || (isServerRestart(spec) && spec[needed] !== undefined),
+});
 
 const onlyForWorkloads = (field: keyof CommandSpec): Rule<CommandSpec> => ({
   cel: `!has(self.${field}) || !(${IS_VM})`,
@@ -106,23 +124,43 @@ const onlyForReleases = (field: keyof CommandSpec): Rule<CommandSpec> => ({
 });
 
 const onlyForVerbs = (field: keyof CommandSpec, verbs: readonly CommandSpec['verb'][]): Rule<CommandSpec> => ({
-  cel: `!has(self.${field}) || self.verb in ${JSON.stringify(verbs)}`,
+  cel: `!has(self.${field}) || self.verb in ${JSON.stringify(verbs)} && !(${IS_RESTART})`,
   message: `The field ${field} applies only to a ComputeNode, with the verb ${verbs.join(' or ')}.`,
   reason: 'FieldValueInvalid',
   fieldPath: `.${field}`,
-  isValid: (spec) => spec[field] === undefined || verbs.includes(spec.verb),
+  isValid: (spec) => spec[field] === undefined || (verbs.includes(spec.verb) && !isServerRestart(spec)),
 });
 
 const specSchema = withRules(specShape, [
   { cel: 'self == oldSelf', message: 'The spec of a Command is immutable.', reason: 'FieldValueInvalid' },
   {
-    cel: `(${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
+    cel: `(${IS_RESTART}) || self.target.kind != 'PlayerGuard' && (${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
     message:
-      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs.',
+      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs. A game workload also takes restart, and a PlayerGuard nothing else.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
-    isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
+    isValid: (spec) =>
+      isServerRestart(spec) || (spec.target.kind !== 'PlayerGuard' && isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb)),
   },
+  onlyForRestarts('podUid', 'pod'),
+  onlyForRestarts('skipHook', 'force'),
+  {
+    cel: `!has(self.inPlace) || ${IS_RESTART} && !has(self.pod) && self.target.kind != 'PlayerGuard'`,
+    message: 'The field inPlace applies only to the restart of a whole game workload.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.inPlace',
+    isValid: (spec) =>
+      spec.inPlace === undefined || (isServerRestart(spec) && spec.pod === undefined && spec.target.kind !== 'PlayerGuard'),
+  },
+  ...(['step', 'revision'] as const).map(
+    (field): Rule<CommandSpec> => ({
+      cel: `!has(self.${field}) || !(${IS_RESTART})`,
+      message: `The field ${field} does not apply to the verb restart.`,
+      reason: 'FieldValueInvalid',
+      fieldPath: `.${field}`,
+      isValid: (spec) => spec[field] === undefined || !isServerRestart(spec),
+    }),
+  ),
   ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
   ...(['version', 'stage', 'waitingFor'] as const).map(onlyForReleases),
   {
@@ -156,7 +194,14 @@ const specSchema = withRules(specShape, [
   onlyForVerbs('node', ['migrate', 'recover']),
   onlyForVerbs('restart', ['migrate']),
   onlyForVerbs('backup', ['recover', 'restore']),
-  onlyForVerbs('force', ['abortMigration', 'recover']),
+  {
+    cel: `!has(self.force) || self.verb in ['abortMigration', 'recover'] || ${IS_RESTART} && has(self.pod)`,
+    message: 'The field force applies only to the verbs abortMigration and recover, and to the restart of one pod.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.force',
+    isValid: (spec) =>
+      spec.force === undefined || ['abortMigration', 'recover'].includes(spec.verb) || (isServerRestart(spec) && spec.pod !== undefined),
+  },
 ]);
 
 const runId = z.string().max(64);
@@ -196,7 +241,7 @@ export const commandDefinition: KindDefinition = {
   ...COMMAND,
   group: HOLDFAST_GROUP,
   description:
-    'Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.',
+    'Command sends one command to a rollout, a game server, a Release or a VM, under the name and the permissions of its creator.',
   spec: specSchema,
   status: statusSchema,
   hasScale: false,

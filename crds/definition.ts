@@ -2,6 +2,7 @@
 
 import { createRequire } from 'node:module';
 import { API_VERSION_NAME, VERSION_ANNOTATION } from './api.ts';
+import { auditRecordDefinition } from './audit-record.ts';
 import { commandDefinition } from './command.ts';
 import { computeBackupRepositoryDefinition } from './compute/compute-backup-repository.ts';
 import { computeBackupScheduleDefinition } from './compute/compute-backup-schedule.ts';
@@ -40,6 +41,7 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   releaseDefinition,
   notifierDefinition,
   playerGuardDefinition,
+  auditRecordDefinition,
 ];
 
 /** A CustomResourceDefinition as plain JSON. Only the fields that callers read are typed. */

@@ -52,7 +52,6 @@ import { leaseReaderBinding, metricsReaderRole, releaseMemberRole, userRoleObjec
 import { vmClaimWarningObjects, vmConfinedDeletionObjects, vmProtectionObjects } from './manifests/vm-deletion.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from './manifests/vm-rbac.ts';
 import { worldPolicyObjects } from './manifests/world-policy.ts';
-import { writePausedObjects } from './manifests/write-paused.ts';
 
 function yamlFile(source: string, objects: readonly object[], comment = ''): string {
   const documents = objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }));
@@ -132,7 +131,6 @@ const chartRules = {
 const FILES: Record<string, string> = {
   'rbac.yaml': yamlFile('deploy/manifests/rbac.ts', rbacObjects()),
   'delete-protection.yaml': optionalFile('delete-protection', deleteProtectionObjects()),
-  'write-paused.yaml': optionalFile('write-paused', writePausedObjects()),
   'chart/Chart.yaml': yamlFile('deploy/generate.ts', [chart]),
   'chart/values.schema.json': `${JSON.stringify(z.toJSONSchema(chartValuesSchema, { target: 'draft-7' }), null, 2)}\n`,
   'chart/grafana-dashboard.json': `${JSON.stringify(GRAFANA_DASHBOARD, null, 2)}\n`,

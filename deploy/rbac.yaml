@@ -29,6 +29,13 @@ rules:
   - apiGroups:
       - tkex.tencent.com
     resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
       - hookruns
     verbs:
       - get
@@ -509,6 +516,17 @@ metadata:
   name: holdfast-leader-election
   namespace: holdfast-system
 rules:
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - auditrecords
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - patch
+      - delete
   - apiGroups:
       - coordination.k8s.io
     resources:

@@ -18,6 +18,7 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  AUDIT_RECORD,
   NOTIFIER,
   PLAYER_GUARD,
   RELEASE,
@@ -49,6 +50,7 @@ import type {
   WebhookConfiguration,
 } from '../crds/kubernetes.ts';
 import type { LimitRange } from '../crds/limit-range.ts';
+import type { AuditRecord } from '../crds/audit-record.ts';
 import type { Notifier } from '../crds/notifier.ts';
 import type { PlayerGuard } from '../crds/player-guard.ts';
 import type { Release } from '../crds/release/release.ts';
@@ -213,12 +215,19 @@ export const playerGuards: ResourceType<PlayerGuard> = {
   version: API_VERSION_NAME,
   namespaced: true,
 };
+export const auditRecords: ResourceType<AuditRecord> = {
+  ...AUDIT_RECORD,
+  group: HOLDFAST_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
 export const COMMAND_TARGETS: Readonly<Record<Command['spec']['target']['kind'], ResourceType>> = {
   GameDeployment: gameDeployments,
   GameStatefulSet: gameStatefulSets,
   Deployment: deployments,
   ComputeNode: computeNodes,
   Release: releases,
+  PlayerGuard: playerGuards,
 };
 export const serviceAccounts: ResourceType = core('serviceaccounts', 'ServiceAccount', true);
 export interface Role extends KubernetesObject {

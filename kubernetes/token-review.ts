@@ -31,3 +31,11 @@ export async function reviewToken(
   const spec = { ...attributes, user, nonResourceAttributes: { verb: 'get', path } };
   return (await review(client, 'authorization.k8s.io', 'SubjectAccessReview', spec))?.allowed ? 'allowed' : 'forbidden';
 }
+
+/** Whether a user whom somebody else has authenticated may do this. @throws ApiError */
+export const reviewAccess = async (
+  client: KubernetesClient,
+  sender: { user: string; groups?: string[] },
+  resourceAttributes: { verb: string; resource: string; namespace: string; name: string },
+): Promise<boolean> =>
+  (await review(client, 'authorization.k8s.io', 'SubjectAccessReview', { ...sender, resourceAttributes }))?.allowed === true;

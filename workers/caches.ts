@@ -66,6 +66,8 @@ interface FillOptions<T extends KubernetesObject> {
   labelSelector?: string;
   /** Watched besides the listed namespaces. */
   alsoIn?: string;
+  /** The only one that is watched. */
+  namespace?: string;
   /** With this, the store is watched while it is listed again. */
   urgentSelectionOf?: RelistOptions<T>['urgentSelectionOf'];
 }
@@ -102,18 +104,19 @@ export class Caches {
   fill<T extends KubernetesObject>(
     type: ResourceType<T>,
     store: ObjectStore<T>,
-    { labelSelector, alsoIn, urgentSelectionOf }: FillOptions<T> = {},
+    { labelSelector, alsoIn, namespace, urgentSelectionOf }: FillOptions<T> = {},
   ): void {
     const { client, log, metrics, served } = this.#ports;
-    const onWatchError = (problem: Error, namespace?: string): void => {
+    const onWatchError = (problem: Error, where?: string): void => {
       // `ServedNamespaces` has reported that once for all resources.
-      if (namespace !== undefined && served?.has(namespace) === false) return;
+      if (where !== namespace && served?.has(where ?? '') === false) return;
       metrics.watchFailed(type.plural);
-      log.warn({ resource: type.plural, namespace, problem: formatErrorLine(problem) }, 'watch failed; retrying');
+      log.warn({ resource: type.plural, namespace: where, problem: formatErrorLine(problem) }, 'watch failed; retrying');
     };
     let wasMissing = false;
     this.#watches.add(type, store, {
       alsoIn,
+      namespace,
       labelSelector,
       onWatchError,
       isCrdMissing: async (signal) => {

@@ -1,5 +1,6 @@
 /** The operator process: the start-up checks, what all features share, and the manager that runs them. */
 
+import { createRecordStore } from '../activities/records/store.ts';
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import { BACKUP_INDEXES } from '../activities/backups/indexes.ts';
@@ -186,6 +187,7 @@ function createPorts(
     evictionWaits: (pod) =>
       config.hasEvictionWebhook && isCoveredByEvictionWebhook(pod, config.leaderElectionNamespace),
     recorder,
+    storeRecord: createRecordStore(parts, config.leaderElectionNamespace),
     busyboxImage,
     listName,
     agonesSdk: agonesSdk && new AgonesSdk(agonesSdk, client, monotonicMs),

@@ -6,6 +6,7 @@ import type { Logger } from 'pino';
 import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
+import type { StoreRecord } from '../activities/records/store.ts';
 import type { StaleStatus } from '../core/outcome/stale-statuses.ts';
 import type { MemberObject } from '../core/release/types.ts';
 import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
@@ -35,6 +36,7 @@ export interface FeaturePorts extends RecorderPorts {
   /** The source of `nowMs` and `monotonicMs`. */
   clocks: Clocks;
   queryPlayers: QueryPlayers;
+  storeRecord: StoreRecord;
   /** No probe waits for these two caches. */
   guards: StoreReader<PlayerGuard>;
   backups: StoreReader<ComputeNodeBackup>;

@@ -195,6 +195,11 @@ export const TASKS = {
     file: 'commands/feature.ts',
     writes: 'delivers Commands, writes their status and deletes old ones; deletes an ImageLoader for `retry`',
   },
+  'audit-records': {
+    runsOn: 'leader',
+    file: 'records/task.ts',
+    writes: 'completes the AuditRecord of a stop, starts a workflow for it, and deletes it',
+  },
   notifications: {
     runsOn: 'leader',
     file: 'notifier/leader-task.ts',

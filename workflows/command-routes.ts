@@ -73,6 +73,13 @@ export const COMMAND_ROUTES: Readonly<Record<CommandSpec['target']['kind'], Comm
   GameDeployment: workloadRoute('GameDeployment', retryPrewarm),
   GameStatefulSet: workloadRoute('GameStatefulSet', retryPrewarm),
   Deployment: workloadRoute('Deployment', (channel) => channel.deleteFailedLoader()),
+  // It takes only `restart`, which reaches no workflow.
+  PlayerGuard: {
+    workflowId: workloadId,
+    toInput: toCommandInput,
+    deliver: () => Promise.resolve(undefined),
+    describeMissing: ({ name }) => `playerguard/${name} has no workflow`,
+  },
   Release: {
     workflowId: releaseId,
     toInput: (command) => ({

@@ -1,4 +1,5 @@
 /** Workflow ids. Users type them, so they must not change. */
+import { shortHash } from '../core/util/hash.ts';
 import { objectWorkflowId } from '../core/util/workflow-id.ts';
 
 export interface ObjectKey {
@@ -36,3 +37,6 @@ export const releaseId = ({ namespace, name }: { namespace?: string; name: strin
 /** `computebackupschedule/default/nightly`: the ID of the Temporal Schedule, which adds the time to it for each run. */
 export const computeBackupScheduleId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computebackupschedule/${namespace}/${name}`;
+/** `pod/games/world-0/x7k2p9f`, or below the ID of the workload if the record is about no single server. */
+export const auditRecordId = (key: ObjectKey & { pod?: string }, record: string): string =>
+  `${workloadId(key.pod === undefined ? key : { ...key, kind: 'Pod', name: key.pod })}/${shortHash(record)}`;

@@ -1,5 +1,6 @@
 /** Entry point of the workflow bundle. The exported names are the workflow types and must not change. */
 
+export { auditRecord } from './audit/record.ts';
 export { computeBackupRepository } from './backups/compute-backup-repository.ts';
 export { computeBackupSchedule } from './backups/compute-backup-schedule.ts';
 export { computeNodeBackup } from './backups/compute-node-backup.ts';

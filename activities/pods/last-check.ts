@@ -16,6 +16,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
 import { countPlayers, tryLabel } from '../players/count.ts';
 import { listControlled } from '../ports.ts';
+import { recordMove } from '../records/moves.ts';
 import type { CheckContext } from './check-context.ts';
 import { doFirstUpdatedPodsAnswer } from './first-updated-pods.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
@@ -27,7 +28,8 @@ export async function withLastCheck(
   context: CheckContext,
   perform: (move: Move) => Promise<MoveOutcome>,
 ): Promise<MoveOutcome> {
-  const write = (): Promise<MoveOutcome> => perform(item);
+  const write = async (count?: Count): Promise<MoveOutcome> =>
+    (await recordMove(item, context, count)) ? await perform(item) : { item, outcome: { result: 'moved' } };
   const { ports, observed } = context;
   const { workload } = observed;
   if (await hasBegunStep(item, context)) return { item, outcome: { result: 'moved' } };
@@ -46,7 +48,7 @@ export async function withLastCheck(
     if (count === 'silent') await beginWait(item, context, perform);
     return { item, outcome: { result: 'moved' } };
   }
-  const written = await write();
+  const written = await write(count);
   if (mayHaveStopped(written, pod) && ports.recorder)
     for (const warning of listStopWarnings(item.permit, item.pod, count))
       recordWarning(ports.recorder, workload, 'Stop', warning);

@@ -87,12 +87,7 @@ describe('setting paused', () => {
     expect(fixture.writes).toBe(0);
   });
 
-  it('names the missing install flag instead of throwing if the patch is forbidden', async () => {
-    const { refused } = await failing({ error: apiError('forbidden', 'cannot patch resource') }).write('set');
-    expect(refused).toMatch(/could not be set to true.* may patch gamedeployments.*`holdfast install --write-paused`/);
-  });
-
-  it('returns the message of any other rejection', async () => {
+  it('returns the message of a rejection', async () => {
     const { refused } = await failing({ error: apiError('invalid', 'denied by a policy') }).write('set');
     expect(refused).toBe('spec.updateStrategy.paused could not be set to true: denied by a policy.');
   });

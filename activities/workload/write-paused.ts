@@ -44,7 +44,7 @@ export async function writePaused(
         await ports.client.patch(type, workload.metadata, mergePatch(workload.metadata, body), { signal }),
       );
     } catch (error) {
-      if (isRejection(error)) return { written: {}, refused: describeRejection(workload, request.write, error) };
+      if (isRejection(error)) return { written: {}, refused: describeRejection(request.write, error) };
       throw error;
     }
   }, MAX_ROUNDS);
@@ -91,14 +91,8 @@ function toResult(workload: GameWorkload): WritePausedResult {
 /** Errors that an immediate retry would not fix. */
 const isRejection = (error: unknown): error is ApiError => isApiError(error, 'forbidden', 'invalid', 'badRequest');
 
-function describeRejection({ kind }: GameWorkload, { act }: PauseWrite, error: ApiError): string {
-  const action = act === 'set' ? 'set to true' : 'cleared';
-  const field = `spec.updateStrategy.paused could not be ${action}`;
-  if (error.reason !== 'forbidden') return formatStatusMessage(`${field}: ${error.message}`);
-  const { plural } = workloadTypeOf(kind);
-  const hint = `the annotation holdfast.dev/write-paused works only if the controller may patch ${plural}, which \`holdfast install --write-paused\` allows`;
-  return formatStatusMessage(`${field}, because ${hint} (${error.message.slice(0, 200)})`);
-}
+const describeRejection = ({ act }: PauseWrite, { message }: ApiError): string =>
+  formatStatusMessage(`spec.updateStrategy.paused could not be ${act === 'set' ? 'set to true' : 'cleared'}: ${message}`);
 
 /**
  * Reads field ownership from `managedFields`. The stores strip that field, so pass an object read from the API server.

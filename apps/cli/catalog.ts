@@ -21,8 +21,12 @@ const EVERYDAY: readonly CommandModule[] = [
     load: async () => (await import('./plan/command.ts')).addPlanCommand,
   },
   {
-    summaries: { set: 'Change the images of a workload', restart: 'Restart the pods of a workload in a rollout' },
+    summaries: { set: 'Change the images of a workload' },
     load: async () => (await import('./template-commands.ts')).addTemplateCommands,
+  },
+  {
+    summaries: { restart: 'Restart a workload, or one server' },
+    load: async () => (await import('./restart.ts')).addRestartCommand,
   },
   {
     summaries: { dashboard: 'Serve a live web page of workloads, Releases and VMs' },

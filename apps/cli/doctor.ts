@@ -23,7 +23,6 @@ const ALL_FEATURES: Features = {
   deployments: 'opt-in',
   vms: true,
   execHooks: true,
-  writePaused: true,
   deleteProtection: true,
 };
 

@@ -37,7 +37,7 @@ export function addVmInstallOptions(command: Command): Command {
       '--vms',
       'also install the node agents and the RBAC for ComputeNodes; also pass --vms to `holdfast controller`',
     )
-    .addOption(member.conflicts(['deleteProtection', 'hookKinds', 'writePaused']))
+    .addOption(member.conflicts(['deleteProtection', 'hookKinds']))
     .option('--vm-agent-image <reference>', 'the vm-agent image; required for VMs', parseImage)
     .option('--vm-runtime-image <reference>', 'the vm-runtime image; required for VMs', parseImage)
     .addOption(accelerator.choices(['kvm', 'tcg']))

@@ -3,7 +3,7 @@
  * idempotent.
  */
 
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { stringify } from 'yaml';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -31,7 +31,6 @@ import {
   releaseMemberRole,
   userRoleObjects,
 } from '../../deploy/manifests/user-roles.ts';
-import { writePausedObjects } from '../../deploy/manifests/write-paused.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import {
@@ -55,7 +54,6 @@ interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   execHooks?: boolean;
   hookKinds?: string;
   nativeControllerUsers?: string[];
-  writePaused?: boolean;
   dryRun?: boolean;
   temporal: boolean;
 }
@@ -95,7 +93,6 @@ Examples:
                                          let the kubernetes hook provider access these kinds as well as pods
   holdfast install --exec-hooks          let the exec hook provider run commands in pods
   holdfast install --deployments=opt-in  let the controller run canaries of the Deployments that opt in
-  holdfast install --write-paused        let the controller set paused: true on workloads with holdfast.dev/write-paused
   holdfast install --vms --vm-agent-image REGISTRY/vm-agent:TAG --vm-runtime-image REGISTRY/vm-runtime:TAG
                                          also prepare the cluster for virtual machines
   holdfast install --dry-run             print the manifests without applying them`;
@@ -132,10 +129,8 @@ export function addInstallCommand(program: Command): void {
       `with --deployments=opt-in, the comma-separated user names of the native Deployment controller (default: ${NATIVE_CONTROLLER_USERS.join()})`,
       parseUserNames,
     )
-    .option(
-      '--write-paused',
-      'also let the controller set spec.updateStrategy.paused on workloads annotated with holdfast.dev/write-paused; undo with kubectl delete -f deploy/write-paused.yaml',
-    )
+    // The manual of 0.9.0 shows it. The controller now always has that permission.
+    .addOption(new Option('--write-paused').hideHelp())
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addVmInstallOptions(command))).action((flags: InstallFlags) => install(flags));
 }
@@ -155,7 +150,6 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     { 'hook-kinds': flags.hookKinds, deployments: flags.deployments },
     process.env,
   );
-  const writePaused = flags.writePaused === true ? writePausedObjects() : [];
   const execHooks = flags.execHooks === true ? execHookObjects() : [];
   return [
     ...crds,
@@ -182,7 +176,6 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...hookKindObjects(hooks.kinds),
     ...execHooks,
     ...protection,
-    ...writePaused,
     ...(deployments ? deploymentObjects(deployments.mode, flags.nativeControllerUsers) : []),
   ];
 }

@@ -7,7 +7,7 @@ import { hookCauseOf } from '../game-stop/hook.ts';
 import { describePlayers, listStopWarnings } from '../game-stop/last-check.ts';
 import { coversOccasion, type Occasion, occasionOfMark, toOccasion } from '../game-stop/occasion.ts';
 import { readServer } from '../game-stop/server.ts';
-import type { Stop, StopRun } from '../game-stop/types.ts';
+import type { Grounds, Stop, StopRun } from '../game-stop/types.ts';
 import { getHookPath } from '../hooks/lifecycle.ts';
 import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
@@ -69,7 +69,7 @@ export interface RemovalInput {
 }
 
 type RemovalDecision =
-  | { action: 'allow'; warning?: string }
+  | { action: 'allow'; warning?: string; grounds: Grounds }
   | { action: 'refuse'; reason: string }
   /** Refuse, and create `hookRun` in place of any earlier removal run. */
   | { action: 'start'; reason: string; hookRun: HookRun };
@@ -91,7 +91,7 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
     const warning = listStopWarnings(step.permit, pod.metadata.name, count, stop.isForced)
       .map(({ message }) => message)
       .join(' ');
-    return { action: 'allow', ...(warning && { warning }) };
+    return { action: 'allow', grounds: step, ...(warning && { warning }) };
   }
   if ('hookRun' in step && step.hookRun !== undefined) return refuse(describeAwaited(input, step.hookRun));
   if (requester === undefined || step.next === 'claim') return refuse(describeRequest(pod));

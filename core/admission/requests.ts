@@ -6,10 +6,27 @@ import { CLAIM_LABEL, RESTART_REQUESTED_ANNOTATION, STATE_LABEL } from '../../cr
 import type { KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findTaintEvictionMs } from '../pods/node-taints.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { ALLOW_REMOVAL_ANNOTATION, WITHOUT_HOOK_ANNOTATION } from '../pods/stop-commands.ts';
+import { findRequester, recordRequester, type StopRequester } from '../pods/stop-request.ts';
 
 /** The value is the pod's UID, so that a copy of the annotation in a template restarts nothing. */
 export const isRestartRequested = ({ metadata }: Pod): boolean =>
   metadata.uid !== undefined && metadata.annotations?.[RESTART_REQUESTED_ANNOTATION] === metadata.uid;
+
+export const findRestartRequester = (pod: Pod): StopRequester | undefined =>
+  isRestartRequested(pod) ? findRequester(pod) : undefined;
+
+/** The annotations of that request. A force ends the wait for players. */
+export const buildRestartRequest = (
+  { metadata: { uid = '' } }: Pod,
+  requester: StopRequester,
+  { force, skipHook }: { force?: boolean; skipHook?: boolean } = {},
+): Record<string, string> => ({
+  [RESTART_REQUESTED_ANNOTATION]: uid,
+  ...recordRequester(uid, requester),
+  ...(force && { [ALLOW_REMOVAL_ANNOTATION]: 'true' }),
+  ...(force && skipHook && { [WITHOUT_HOOK_ANNOTATION]: 'true' }),
+});
 
 /** Whether an owner is gone or going, and takes its pods with it. */
 export const isDeletedWithPods = (owner: KubernetesObject | undefined): boolean =>
@@ -19,15 +36,15 @@ export const isDeletedWithPods = (owner: KubernetesObject | undefined): boolean 
  * The deletion of a GameServer. A matchmaker ends its match that way, so the pod loses its claims, as after the game's own
  * `Shutdown`. The same write keeps new claims off it. The stop still waits for the hook and the players.
  */
-export const buildDeletionPatch = ({ metadata: { uid } }: Pod, resourceVersion?: string): object => ({
+export const buildDeletionPatch = ({ metadata: { uid } }: Pod, resourceVersion?: string, requester?: StopRequester): object => ({
   metadata: {
     ...{ uid, resourceVersion },
     labels: { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null },
-    annotations: { [RESTART_REQUESTED_ANNOTATION]: uid },
+    annotations: { [RESTART_REQUESTED_ANNOTATION]: uid, ...(requester && recordRequester(uid, requester)) },
   },
 });
 
-type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
+export type StoredRequest = 'restart' | 'deletedOwner' | 'taint';
 
 /** `owner` is the pod's controller. The garbage collector repeats a refused deletion only after minutes, and taint eviction never. */
 export function findStoredRequest(

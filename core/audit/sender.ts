@@ -54,9 +54,11 @@ const VERIFICATIONS: Record<Verification, string> = {
 export const describeSubject = (what: string, pod: string | undefined): string =>
   pod === undefined ? what : `${what} for pod ${quote(pod, 63)}`;
 
+export const describeSender = (by: string | undefined, verification: Verification): string =>
+  `${by === undefined ? 'an unnamed sender' : quote(by, MAX_NAME_LENGTH)} (${VERIFICATIONS[verification]})`;
+
 /** "resume by `ana` (verified): `looks good`". `what` replaces the verb, for example to name its arguments. */
 export function describeCommand(sent: SentCommand, verification: Verification, what = sent.verb): string {
   const { by, reason, pod } = sent;
-  const sender = by === undefined ? 'an unnamed sender' : quote(by, MAX_NAME_LENGTH);
-  return `${describeSubject(what, pod)} by ${sender} (${VERIFICATIONS[verification]})${reason === undefined ? '' : `: ${quote(reason)}`}`;
+  return `${describeSubject(what, pod)} by ${describeSender(by, verification)}${reason === undefined ? '' : `: ${quote(reason)}`}`;
 }

@@ -20,7 +20,7 @@ import { isInStep } from './hook-step.ts';
 import { isWaiver, needsQuery, passesLastCheck } from './last-check.ts';
 import { isMidUpdateMark, type Phase, type Server } from './server.ts';
 import { listGameRestarts } from './server-state.ts';
-import type { Stop, StopPermit, StopRun } from './types.ts';
+import type { Grounds, Stop, StopRun } from './types.ts';
 
 /** Somebody wants to stop containers of a server. */
 export interface Wish extends Omit<Stop, 'pod' | 'isNodeReady' | 'run' | 'finishesUpdate' | 'foundPlayersAtMs'> {
@@ -56,7 +56,7 @@ export type Step =
   | { next: 'blocked' }
   /** Wait for this run, which may have failed. It is undefined while it does not exist. */
   | { next: 'follow' | 'yield'; hookRun?: HookRun }
-  | { next: 'stop'; permit: StopPermit }
+  | ({ next: 'stop' } & Grounds)
   /** Open the readiness gate. */
   | { next: 'open' }
   /** Remove the mark. */
@@ -186,8 +186,8 @@ function choose(stop: Stop, runs: readonly StopRun[]): Step {
   for (const option of options) {
     if (option.next === 'claim') return { next: 'claim' };
     if (option.next !== 'stop') continue;
-    const { permit } = option;
-    if (count === undefined || !needsQuery(permit) || passesLastCheck(permit, count)) return { next: 'stop', permit };
+    const { permit, hook } = option;
+    if (count === undefined || !needsQuery(permit) || passesLastCheck(permit, count)) return { next: 'stop', permit, hook };
   }
   const awaited = options.flatMap((option) => ('needsRun' in option && !option.needsRun ? (option.run ?? []) : []));
   const followed = awaited.find(({ hookRun }) => !isTerminal(hookRun?.status?.phase)) ?? awaited[0];

@@ -14,28 +14,28 @@ import { findStopHookType, judgeHook } from './hook.ts';
 import { isRunOutdated } from './outdated-run.ts';
 import { isSilenceEmpty } from './rules.ts';
 import { hasMatch, listGameRestarts, readServerState, type ServerState } from './server-state.ts';
-import type { LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
+import type { Grounds, LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
 
-const allow = (check: LastCheck): StopDecision => ({ next: 'stop', permit: check as StopPermit });
+const allow = (check: LastCheck, hook?: Grounds['hook']): StopDecision => ({ next: 'stop', permit: check as StopPermit, hook });
 
 export function decideStop(asked: Stop): StopDecision {
   const stop = hasOutdatedRun(asked) ? { ...asked, run: undefined } : asked;
   const { workload, run } = stop;
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');
-  if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none');
+  if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none', findStopHookType(workload, stop.cause, stop.hookCause) && 'unawaited');
   // A plan asks about every old pod, and most workloads have nothing to wait for.
   if (!asksBeforeStop(workload, stop.cause, stop.hookCause) && !hasMatch(stop)) return allow('none');
   const server = readServerState(stop);
   if (!stop.isForced && isBlockedByClaim(stop, server)) return { next: 'claim' };
   const hook = judgeHook(stop, server);
   if (hook === 'due' || hook === 'open') return { next: 'hook', needsRun: hook === 'due', waitEnd: findWaitEnd(stop) };
-  if (hook === 'overdue') return allow(server.players === 'none' ? 'stopped' : 'overdue');
+  if (hook === 'overdue') return allow(server.players === 'none' ? 'stopped' : 'overdue', 'failed');
   const check = countsPlayers ? judgePlayers(stop, server, hook) : 'none';
   // The last check may get the game's first answer, and then its hook must run after all.
-  if (check === 'waived' && needsHookIfAnswering(stop, hook)) return allow('silent');
-  if (check === 'notOccupied' && needsHookIfAnswering(stop, hook)) return allow('unanswered');
-  if (check !== undefined) return allow(check);
+  if (check === 'waived' && needsHookIfAnswering(stop, hook)) return allow('silent', hook);
+  if (check === 'notOccupied' && needsHookIfAnswering(stop, hook)) return allow('unanswered', hook);
+  if (check !== undefined) return allow(check, hook);
   const isWaiting = run?.kind === 'wait' && (run.state === 'open' || run.state === 'missing');
   return { next: 'players', needsRun: !isWaiting, afterHook: hook };
 }

@@ -74,8 +74,15 @@ declare const isDecided: unique symbol;
 /** Every move that can stop a game needs one, and only `decideStop` makes one. */
 export type StopPermit = LastCheck & { readonly [isDecided]: true };
 
+/** What a stop's record says about the decision. */
+export interface Grounds {
+  permit: StopPermit;
+  /** Absent if the stop needs no hook. */
+  hook?: HookOutcome | 'failed' | 'unawaited';
+}
+
 export type StopDecision =
-  | { next: 'stop'; permit: StopPermit }
+  | ({ next: 'stop' } & Grounds)
   | { next: 'claim' }
   /** With `needsRun`, a new HookRun must take the place of the stop's current one. */
   | { next: 'hook' | 'players'; needsRun: boolean; afterHook?: HookOutcome; waitEnd?: WaitEnd };

@@ -3,6 +3,7 @@
 import { BACKUP_ON_STOP } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
+import { controllerOf } from '../util/ownership.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { GATE_WAITING_REASON, INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 import { isFinishedHelper, podReadyOf } from './finished-helpers.ts';
@@ -177,3 +178,6 @@ export function describeFailingProbe({ status }: Pod, isLeaving?: (name: string)
 
 export const hasRunningContainer = ({ status }: Pod): boolean =>
   status?.containerStatuses?.some(({ state }) => state?.running) ?? false;
+
+/** The name of the pod's ControllerRevision or ReplicaSet. The admission policy derives the same. */
+export const revisionNameOf = (pod: Pod): string | undefined => revisionOf(pod) || controllerOf(pod)?.name;

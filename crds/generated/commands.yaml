@@ -44,7 +44,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.
+          description: Command sends one command to a rollout, a game server, a Release or a VM, under the name and the permissions of its creator.
           type: object
           required:
             - spec
@@ -66,10 +66,30 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
-                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs.
+                - rule: (self.verb == 'restart' && self.target.kind in ["GameDeployment","GameStatefulSet","PlayerGuard"]) || self.target.kind != 'PlayerGuard' && (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs. A game workload also takes restart, and a PlayerGuard nothing else.
                   reason: FieldValueInvalid
                   fieldPath: .verb
+                - rule: "!has(self.podUid) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.pod)"
+                  message: The field podUid applies only to the restart of a server, with the field pod.
+                  reason: FieldValueInvalid
+                  fieldPath: .podUid
+                - rule: "!has(self.skipHook) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.force)"
+                  message: The field skipHook applies only to the restart of a server, with the field force.
+                  reason: FieldValueInvalid
+                  fieldPath: .skipHook
+                - rule: "!has(self.inPlace) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && !has(self.pod) && self.target.kind != 'PlayerGuard'"
+                  message: The field inPlace applies only to the restart of a whole game workload.
+                  reason: FieldValueInvalid
+                  fieldPath: .inPlace
+                - rule: "!has(self.step) || !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field step does not apply to the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .step
+                - rule: "!has(self.revision) || !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field revision does not apply to the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
                   message: The field step does not apply to a ComputeNode.
                   reason: FieldValueInvalid
@@ -106,36 +126,36 @@ spec:
                   message: The verbs admit, confirm and abandon are for workloads, and need a revision.
                   reason: FieldValueInvalid
                   fieldPath: .verb
-                - rule: '!has(self.withdraw) || self.verb in ["admit"]'
+                - rule: "!has(self.withdraw) || self.verb in [\"admit\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field withdraw applies only to the verb admit.
                   reason: FieldValueInvalid
                   fieldPath: .withdraw
-                - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
+                - rule: "!has(self.mode) || self.verb in [\"start\",\"stop\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .mode
-                - rule: '!has(self.gracePeriodSeconds) || self.verb in ["start","stop","restart"]'
+                - rule: "!has(self.gracePeriodSeconds) || self.verb in [\"start\",\"stop\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
-                - rule: '!has(self.cd) || self.verb in ["start","restart"]'
+                - rule: "!has(self.cd) || self.verb in [\"start\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field cd applies only to a ComputeNode, with the verb start or restart.
                   reason: FieldValueInvalid
                   fieldPath: .cd
-                - rule: '!has(self.node) || self.verb in ["migrate","recover"]'
+                - rule: "!has(self.node) || self.verb in [\"migrate\",\"recover\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
                   fieldPath: .node
-                - rule: '!has(self.restart) || self.verb in ["migrate"]'
+                - rule: "!has(self.restart) || self.verb in [\"migrate\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field restart applies only to a ComputeNode, with the verb migrate.
                   reason: FieldValueInvalid
                   fieldPath: .restart
-                - rule: '!has(self.backup) || self.verb in ["recover","restore"]'
+                - rule: "!has(self.backup) || self.verb in [\"recover\",\"restore\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field backup applies only to a ComputeNode, with the verb recover or restore.
                   reason: FieldValueInvalid
                   fieldPath: .backup
-                - rule: '!has(self.force) || self.verb in ["abortMigration","recover"]'
-                  message: The field force applies only to a ComputeNode, with the verb abortMigration or recover.
+                - rule: "!has(self.force) || self.verb in ['abortMigration', 'recover'] || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.pod)"
+                  message: The field force applies only to the verbs abortMigration and recover, and to the restart of one pod.
                   reason: FieldValueInvalid
                   fieldPath: .force
               properties:
@@ -144,7 +164,7 @@ spec:
                   required:
                     - kind
                     - name
-                  description: The workload, VM or Release, in the same namespace.
+                  description: The workload, guard, VM or Release, in the same namespace.
                   properties:
                     kind:
                       type: string
@@ -154,6 +174,7 @@ spec:
                         - Deployment
                         - ComputeNode
                         - Release
+                        - PlayerGuard
                       description: Kind of the target.
                     name:
                       type: string
@@ -180,7 +201,7 @@ spec:
                     - recover
                     - restore
                     - undoRestore
-                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
+                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs, and `restart` also for game workloads and guards.
                 user:
                   type: string
                   minLength: 1
@@ -220,10 +241,20 @@ spec:
                   description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean
                 pod:
-                  description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.
+                  description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod, and `restart` only to this server.
                   type: string
                   minLength: 1
                   maxLength: 253
+                podUid:
+                  description: "For `restart`: leaves that pod's successor alone."
+                  type: string
+                  maxLength: 64
+                inPlace:
+                  description: "For `restart` of a whole game workload: keeps the pods."
+                  type: boolean
+                skipHook:
+                  description: "For `restart` with `force`: the hook gets no last attempt."
+                  type: boolean
                 mode:
                   description: "For a power command: `Hard` cuts the power. Defaults to `Soft`."
                   type: string
@@ -253,7 +284,7 @@ spec:
                   description: "For `migrate`: reboots a running guest once instead of moving it live. Also needs the RBAC verb `restart`."
                   type: boolean
                 force:
-                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off."
+                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off. For `restart` of a pod: cuts its players off, and also needs `delete` on it."
                   type: boolean
                 notAfter:
                   description: The Command expires at this time, if that is earlier than 60 seconds after its creation. Required without `metadata.generateName`, because a GitOps tool may create a named Command again.

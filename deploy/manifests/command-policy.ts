@@ -30,6 +30,12 @@ const VALIDATIONS = [
     messageExpression: lacksVerb('"restart"'),
     reason: 'Forbidden',
   },
+  // Whoever may only restart must not cut players off.
+  {
+    expression: `!has(object.spec.pod) || !object.spec.?force.orValue(false) || authorizer.group("").resource("pods").namespace(request.namespace).name(object.spec.pod).check("delete").allowed()`,
+    messageExpression: 'request.userInfo.username + " lacks the RBAC verb delete on pods/" + object.spec.pod + ", which spec.force needs"',
+    reason: 'Forbidden',
+  },
   {
     expression: 'has(object.metadata.generateName) || has(object.spec.notAfter)',
     message:

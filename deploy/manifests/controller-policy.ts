@@ -1,4 +1,5 @@
 /** The admission policies that limit Holdfast's own accounts, because RBAC cannot limit a patch to a field or leave out a namespace. */
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { COPY_LABEL } from '../../core/config-maps/copies.ts';
 import { SECRET_COPY_PREFIX } from '../../core/deletion/secret-copy.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
@@ -51,6 +52,12 @@ const OWN_METADATA = [
 /** A Service that a rollback has taken from Holdfast must still lose the revision that it was pinned to. */
 const UNPINS = `${differOnlyIn('spec', 'key == "selector"')} && ${differOnlyIn('spec.?selector', `key == "${HASH_LABEL}" && !(key in object.spec.?selector.orValue({}))`)}`;
 
+const ONLY_RESTARTS = [
+  differOnlyIn('spec.?template', 'key == "metadata"'),
+  differOnlyIn('spec.?template.?metadata', 'key == "annotations"'),
+  differOnlyIn('spec.?template.?metadata.?annotations', `key in ${JSON.stringify([RESTARTED_AT, RESTARTED_IN_PLACE_AT])}`),
+].join(' && ');
+
 const IS_GIVEN = `${OWNING_LABELS}.exists(key, key in oldObject.metadata.?labels.orValue({}))`;
 const HAS_OTHER_CONTROLLER = `oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) && !(owner.apiVersion.split("/")[0] in ["${API_GROUP}", "${COMPUTE_GROUP}"]))`;
 
@@ -59,7 +66,7 @@ const LIMITS: [resources: readonly string[], expression: string][] = [
   [['statefulsets', HOOK_TEMPLATE.plural, PLAYER_GUARD.plural], `${keeps('spec')} && ${OWN_METADATA}`],
   [
     WORKLOADS,
-    `${differOnlyIn('spec', 'key == "updateStrategy"')} && ${differOnlyIn('spec.?updateStrategy', 'key == "paused"')} && ${OWN_METADATA}`,
+    `${differOnlyIn('spec', 'key in ["updateStrategy", "template"]')} && ${differOnlyIn('spec.?updateStrategy', 'key == "paused"')} && ${ONLY_RESTARTS} && ${OWN_METADATA}`,
   ],
   // A canary sizes, labels and adopts them.
   [['replicasets'], keeps('spec.?template')],

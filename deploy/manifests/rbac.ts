@@ -7,6 +7,7 @@ import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../../core/restic/names.ts';
 import {
   AGONES_SDK_ACCOUNT,
   API_GROUP,
+  AUDIT_RECORD,
   CLAIM_POLICY,
   COMMAND,
   COMMAND_POLICY,
@@ -78,12 +79,11 @@ export const METRICS_RULES: PolicyRule[] = [
   rule('authorization.k8s.io', ['subjectaccessreviews'], ['create']),
 ];
 
-/**
- * No rule allows writing a workload or HookTemplate spec, which users own. The exceptions are write-paused.ts and
- * `FINALIZER_RULES`.
- */
+/** Users own the spec of a workload. RBAC cannot limit a patch to one field, so controller-policy.ts does. */
 export const RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, HOOK_TEMPLATE.plural, IMAGE_LOADER.plural], WATCH),
+  // For the time of a restart, and for `holdfast.dev/write-paused`.
+  rule(API_GROUP, [...WORKLOADS], ['patch']),
   rule(API_GROUP, [HOOK_RUN.plural], [...WATCH, 'create', 'patch', 'delete']),
   rule(
     API_GROUP,
@@ -190,6 +190,7 @@ export const AGONES_SDK_RULES: PolicyRule[] = [
 
 /** Granted only in the namespace of the Lease. RBAC cannot restrict `create` to a name. */
 export const LEADER_ELECTION_RULES: PolicyRule[] = [
+  rule(HOLDFAST_GROUP, [AUDIT_RECORD.plural], [...WATCH, 'create', 'patch', 'delete']),
   rule('coordination.k8s.io', ['leases'], ['create']),
   { ...rule('coordination.k8s.io', ['leases'], ['get', 'patch']), resourceNames: [NAME] },
 ];

@@ -60,12 +60,26 @@ const VIEW_RULES: PolicyRule[] = [
   { ...rule('coordination.k8s.io', ['leases'], ['list']), resourceNames: [PLAYERS_LEASE] },
 ];
 
+const RESTART_RULES: PolicyRule[] = [
+  // Commands record who did what, so their senders can neither change nor delete them.
+  rule(HOLDFAST_GROUP, [COMMAND.plural], ['create']),
+  rule(API_GROUP, [...WORKLOADS], ['restart']),
+  rule(HOLDFAST_GROUP, [PLAYER_GUARD.plural], ['restart']),
+];
+
+/** Unlike `view`, it reads no ConfigMap and no log. */
+const MODERATOR_RULES: PolicyRule[] = [
+  ...VIEW_RULES,
+  ...RESTART_RULES,
+  rule('', ['pods', 'events', 'persistentvolumeclaims'], WATCH),
+  rule('apps', ['controllerrevisions', 'deployments', 'replicasets', 'statefulsets'], WATCH),
+];
+
 const EDIT_RULES: PolicyRule[] = [
+  ...RESTART_RULES,
   rule(API_GROUP, [...WORKLOADS, IMAGE_LOADER.plural], WRITE),
   rule(API_GROUP, SCALES, ['update', 'patch']),
   rule(HOLDFAST_GROUP, [PLAYER_GUARD.plural], WRITE),
-  // Commands record who did what, so their senders can neither change nor delete them.
-  rule(HOLDFAST_GROUP, [COMMAND.plural], ['create']),
   rule(HOLDFAST_GROUP, [RELEASE.plural], [...WRITE, ...ROLLOUT_COMMANDS]),
   // Without the member verbs, a user could neither write a Release nor bind the role for one in another cluster.
   rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
@@ -110,6 +124,7 @@ export const userRoleObjects = (): KubernetesObject[] => [
   clusterRole('holdfast-view', VIEW_RULES, ['view', 'edit', 'admin']),
   clusterRole('holdfast-edit', EDIT_RULES, ['edit', 'admin']),
   clusterRole('holdfast-admin', ADMIN_RULES, ['admin']),
+  clusterRole('holdfast-moderator', MODERATOR_RULES, []),
   clusterRole('holdfast-hook-author', HOOK_AUTHOR_RULES, []),
   clusterRole('holdfast-backup-author', [rule(COMPUTE_GROUP, BACKUP_KINDS, [...WATCH, ...WRITE])], []),
   clusterRole(LEASE_READER, LEASE_READER_RULES, []),

@@ -12,7 +12,7 @@ const FLAGS = ['--deployments=opt-in'];
 const OPTIONS: OperatorOptions = {
   nodes: 3 + Object.keys(CORDONED_NODES).length,
   prepare: async () => ({
-    install: [...FLAGS, '--write-paused', '--job-hooks'],
+    install: [...FLAGS, '--job-hooks'],
     controller: [...FLAGS, '--agones-sdk-image=holdfast:test', `--hook-providers=${SELECTABLE_PROVIDERS}`],
   }),
   useServiceAccount: true,

@@ -6,9 +6,9 @@ import type { Devstack } from '../../tools/devstack/stack.ts';
 import { type Commands, commandsFor } from './commands.ts';
 
 /** `namespace` is the default of the kubeconfig. Manifests are applied as they are written. */
-export function commandsWithToken(stack: Devstack, token: string, namespace = 'default'): Commands {
+export function commandsWithToken(stack: Devstack, token: string, namespace = 'default', user = namespace): Commands {
   const { server, caFile } = readCredentials(stack.dir, stack.ports.apiserver, 'localhost');
-  const kubeconfig = join(stack.dir, `${namespace}.kubeconfig`);
+  const kubeconfig = join(stack.dir, `${user}.kubeconfig`);
   writeFileSync(kubeconfig, renderKubeconfig(server, caFile, token, namespace), { mode: 0o600 });
   // With a second argument, a route's reference to the Gateway in `default` would be rewritten.
   return { ...commandsFor({ ...stack.env, KUBECONFIG: kubeconfig }), namespace };

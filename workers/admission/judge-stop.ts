@@ -19,7 +19,7 @@ import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { hookCauseOf } from '../../core/game-stop/hook.ts';
 import { isInStep } from '../../core/game-stop/hook-step.ts';
-import type { Stop } from '../../core/game-stop/types.ts';
+import type { Count, Grounds, Stop } from '../../core/game-stop/types.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { isWaitRun } from '../../core/hooks/names.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -44,7 +44,7 @@ import type { AdmissionConfig } from './config.ts';
 import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface PodRemovalPorts
-  extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
+  extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers' | 'storeRecord'>,
     Pick<GuardReader, 'guards'>,
     Pick<AdmissionConfig, 'resultValidMs' | 'trustsRequests' | 'maxDrainMs'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
@@ -59,6 +59,8 @@ export interface Review extends Pick<RemovalInput, 'cause' | 'requester' | 'isDe
   isEviction: boolean;
   /** False if a query would wake a game that nobody is known to want gone. */
   mayQuery: boolean;
+  /** Called if `advanceStop` allows the removal. */
+  onPermit?(grounds: Grounds, count: Count | undefined): void;
   signal: AbortSignal;
 }
 
@@ -174,6 +176,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   const input = { stop: asked, ...runs, cause, requester, isDependency, resultValidMs, serverNowMs, temporalNamespace };
   const decision = decideRemoval(input);
   if (decision.action === 'allow') {
+    review.onPermit?.(decision.grounds, count);
     // A label that lags would cause the Warning that players were cut off.
     if (count === 0 && playerStateOf(pod) !== 'empty' && !isDryRun)
       stop.pod = (await tryLabel(ports, pod, workload, 'empty')) ?? pod;

@@ -39,6 +39,7 @@ import {
   readTarget,
   type Target,
 } from './plugin.ts';
+import { type AllowedRemoval, recordRemoval } from './record.ts';
 import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
 import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
@@ -57,6 +58,7 @@ interface Removal extends Target {
   kind: 'eviction' | 'deletion' | 'owner' | 'stored';
   /** The request and its user, in words. */
   cause?: string;
+  user?: string;
 }
 
 interface Verdict {
@@ -75,7 +77,7 @@ const kindOf = (request: AdmissionRequest): Removal['kind'] =>
 export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
-    const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request) };
+    const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request), user: request.userInfo?.username };
     const { response, pod, drained, longer } = await reviewRemoval(ports, removal, signal);
     const isRemoved = response.allowed && pod !== undefined && !removal.isDryRun;
     if (isRemoved && removal.kind === 'eviction') await leaveBudget(ports, pod, signal);
@@ -140,18 +142,22 @@ export async function reviewRemoval(
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
   const mayQuery = requester !== undefined || guard === undefined || isQueried(guard, []);
   const review = { isDryRun, isEviction: kind === 'eviction', cause, requester, mayQuery, signal } as const;
+  const request = kind === 'stored' ? undefined : { isEviction: review.isEviction, user: removal.user };
+  const allowed: AllowedRemoval = { stop, request, stored, owner: isByOwner ? owner : undefined };
+  const onPermit: Review['onPermit'] = ({ permit, hook }, count) => Object.assign(allowed, { permit, hook, count });
   // A router in which nothing runs carries nobody.
   const isNeeded = dependents.length > 0 && hasRunningContainer(pod) && !stop.isForced;
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const judgeServer = async () =>
     (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, drained }, review)) ??
-    (await judgeStop(ports, stop, review, attempt < RETIRE_ATTEMPTS));
+    (await judgeStop(ports, stop, { ...review, onPermit }, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
   const saves =
     response.allowed && isUpdate && !isDryRun && stop.isNodeReady && addStopping(own, pod, deployment ?? owner, nowMs);
   if (saves && !(await storeSaves(ports, own, saves, signal, attempt)))
     return await reviewRemoval(ports, removal, signal, attempt + 1);
+  if (response.allowed && !isDryRun) await recordRemoval(ports, allowed, signal);
   if (response.allowed)
     return { response, pod: stop.pod, drained, longer: findLongerStop(stop, removal, requester, { own, workload }) };
   if (deadline === undefined) return { response, pod: stop.pod, drained };

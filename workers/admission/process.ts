@@ -1,5 +1,6 @@
 /** The process of `holdfast admission`. It is apart from the controllers, so that it outlasts their upgrades and Temporal's outages. */
 
+import { createRecordStore } from '../../activities/records/store.ts';
 import type { Logger } from 'pino';
 import { Registry } from 'prom-client';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
@@ -45,6 +46,7 @@ export async function startAdmissionProcess(
     guards: config.admission.plugins.includes('pod-removal') ? caches.watch(playerGuards) : undefined,
     log,
     queryPlayers,
+    storeRecord: createRecordStore({ client, log }, config.leaderElectionNamespace),
     clocks,
     nowMs,
     temporalNamespace,

@@ -13,9 +13,8 @@ import {
 import { findPolicyGap } from '../../core/commands/policy.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { COMMAND_POLICY } from '../../crds/api.ts';
-import type { Command, CommandStatus } from '../../crds/command.ts';
+import { type Command, type CommandStatus, isServerRestart } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -29,12 +28,11 @@ import {
   type ResourceType,
 } from '../../kubernetes/resource-types.ts';
 import { deliver, describeNoRecipient } from './deliver.ts';
+import { type RestartPorts, restart } from './restart.ts';
 import { RunGoneError, type Runs } from './runs.ts';
 import { ExpiredError, type StoredCommand } from './sender.ts';
 
-export interface AttemptPorts {
-  client: KubernetesClient;
-  nowMs(): number;
+export interface AttemptPorts extends RestartPorts {
   /** Undefined until this process has reached Temporal. */
   runs(): Runs | undefined;
 }
@@ -104,7 +102,8 @@ class Attempt implements StoredCommand {
     if (target === undefined || Date.parse(target.metadata.creationTimestamp ?? '') > createdAtMs(this.current))
       return rejected(NO_TARGET, describeNoRecipient(this.current, this.#ports.runs()?.namespace));
     await this.#adopt(type, target);
-    return this.isExpired() ? NOT_DELIVERED : undefined;
+    // A restart may have been forced while no controller ran, and is then still to be recorded.
+    return this.isExpired() && !isServerRestart(spec) ? NOT_DELIVERED : undefined;
   }
 
   /** The controller may not read the kinds that it does not manage. */
@@ -131,6 +130,7 @@ class Attempt implements StoredCommand {
 
   async #deliver(): Promise<CommandStatus> {
     try {
+      if (isServerRestart(this.current.spec)) return { phase: 'Applied', message: await restart(this.#ports, this) };
       const runs = this.#ports.runs();
       if (runs === undefined) throw new Error('Temporal has not been reached yet');
       return { phase: 'Applied', ...(await deliver(this.#ports.client, runs, this)) };

@@ -11,7 +11,7 @@ import { isPausedForm, PAUSED_FORM_ADVICE } from '../../core/deployment/old-form
 import { failedLoaderName } from '../../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { ROLLOUT_COMMANDS } from '../../core/rollout/types.ts';
-import type { Command } from '../../crds/command.ts';
+import { type Command, isServerRestart } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
@@ -65,7 +65,9 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
 
 /** Why a Command fails if its target does not exist, has no workflow, or is of a kind that Holdfast does not manage. */
 export const describeNoRecipient = (command: Command, temporalNamespace?: string): string =>
-  COMMAND_ROUTES[command.spec.target.kind].describeMissing(keyOf(command), temporalNamespace);
+  isServerRestart(command.spec)
+    ? `${command.spec.target.kind} ${command.spec.target.name} does not exist in namespace ${command.metadata.namespace}`
+    : COMMAND_ROUTES[command.spec.target.kind].describeMissing(keyOf(command), temporalNamespace);
 
 async function rejectIfIdle(
   client: KubernetesClient,

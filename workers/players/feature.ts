@@ -7,7 +7,12 @@ import { GUARD_LABEL } from '../../crds/api.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
-import { pods } from '../../kubernetes/resource-types.ts';
+import type { Client } from '@temporalio/client';
+import type { AuditRecord } from '../../crds/audit-record.ts';
+import { startRecordRun } from '../records/deliver.ts';
+import { RECORD_INDEXES } from '../records/settle.ts';
+import { keepRecords } from '../records/task.ts';
+import { auditRecords, pods } from '../../kubernetes/resource-types.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepSecretCopies } from '../deletion/secret-copies.ts';
 import { keepFinalizers, watchUserServices } from '../deletion/task.ts';
@@ -63,9 +68,14 @@ export function setUpPlayers(context: FeatureContext): Feature {
     keepLabels({ ...ports, resultValidMs, hasBudget: (workload) => hasBudget && isEnforced(workload) }),
   ];
   const services = watchUserServices(caches);
-  // The Warnings come first, because the poller forgets a pod that is gone.
+  const records = caches.watch(auditRecords, { namespace: ownNamespace, indexes: RECORD_INDEXES });
+  const temporal = Promise.withResolvers<Client>();
+  const playersOf = (pod: Pod): number | undefined => players.playersOf(pod);
+  const deliver = async (record: AuditRecord): Promise<void> => await startRecordRun(await temporal.promise, record);
+  // The records and the Warnings come first, because the poller forgets a pod that is gone.
   const tasks = [
-    onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, (pod) => players.playersOf(pod))),
+    onLeader('audit-records', () => keepRecords({ ...ports, records, playersOf, deliver })),
+    onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, playersOf)),
     onLeader('lost-save-warnings', () => reportLostSaves(ports)),
     onLeader('player-labels', () => poller.lead()),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
@@ -86,5 +96,12 @@ export function setUpPlayers(context: FeatureContext): Feature {
       onLeader('webhook-reach', () => reach.lead()),
       onLeader('disruption-budgets', () => keepBudgets(ports, budgets)),
     );
-  return { tasks, workers: () => [], controllers: () => [] };
+  return {
+    tasks,
+    workers({ client }) {
+      temporal.resolve(client);
+      return [];
+    },
+    controllers: () => [],
+  };
 }

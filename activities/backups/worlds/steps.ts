@@ -4,7 +4,7 @@ import { listServersToStop, type WorldStep } from '../../../core/backups/worlds/
 import { listWorldNotes } from '../../../core/backups/worlds/reports.ts';
 import { type Backup, isSettled } from '../../../core/restic/backup.ts';
 import { BACKUP_FINALIZER } from '../../../core/restic/names.ts';
-import { RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
+import { buildRestartRequest } from '../../../core/admission/requests.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -31,8 +31,10 @@ const HANDLERS: Record<WorldStep, (synced: SyncedWorld, ports: BackupPorts) => P
     // No server is stopped for a copy that is known to fail.
     await readCredentials(ports.client, input.repository);
     await assertLocked(ports, input);
-    for (const { metadata } of listServersToStop(site)) {
-      const annotations = { [RESTART_REQUESTED_ANNOTATION]: metadata.uid };
+    const { user, reason } = backup.spec.stop ?? {};
+    for (const pod of listServersToStop(site)) {
+      const { metadata } = pod;
+      const annotations = buildRestartRequest(pod, { cause: 'Restore', user, reason });
       await ports.client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, { metadata: { annotations } }));
     }
   },

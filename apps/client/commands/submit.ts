@@ -65,7 +65,8 @@ export async function submitCommand(
   );
 }
 
-async function createCommand(client: KubernetesClient, { namespace, ...request }: CommandRequest): Promise<Command> {
+/** Does not wait for the result. @throws NotSubmittedError, NoResultError */
+export async function createCommand(client: KubernetesClient, { namespace, ...request }: CommandRequest, { dryRun = false } = {}): Promise<Command> {
   const { user, serverTimeMs } = await reviewSelf(client).catch((cause: unknown) => {
     throw new NotSubmittedError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
   });
@@ -78,7 +79,7 @@ async function createCommand(client: KubernetesClient, { namespace, ...request }
     spec: { ...request, reason: request.reason?.slice(0, MAX_REASON_LENGTH), user, notAfter },
   };
   try {
-    return await client.create(commands, command);
+    return await client.create(commands, command, { dryRun });
   } catch (cause) {
     const problem = formatErrorLine(cause);
     if (isOutcomeUnknown(cause))

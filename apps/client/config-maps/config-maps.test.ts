@@ -4,7 +4,6 @@ import { aHistory, templateOf } from '../../../test/support/fixtures/revision-hi
 import { toHistory } from '../revisions/history.ts';
 import { chooseRollbackTarget } from '../revisions/rollback-choice.ts';
 import { formatTemplateDiff } from '../revisions/template-diff.ts';
-import { requestInPlaceRestart } from '../workload/template-edits.ts';
 import { trackCatchUp } from './catch-up.ts';
 import { type LiveContents, withLiveConfig } from './live.ts';
 import { planRestoration } from './restore.ts';
@@ -88,10 +87,4 @@ test('a diff says what happens to the containers', () => {
   expect(formatTemplateDiff({ workload, from, to: revisionTemplateOf(aWorkload('a', { reload: true })) })).toBe(
     '# ConfigMap rules: reload becomes true',
   );
-});
-
-test('a restart in place is refused where pods are recreated', () => {
-  const { workload } = aHistory();
-  expect(() => requestInPlaceRestart(workload, 0)).toThrow('spec.updateStrategy.type is RollingUpdate');
-  expect(() => requestInPlaceRestart({ ...workload, kind: 'Deployment' }, 0)).toThrow('a Deployment always recreates');
 });

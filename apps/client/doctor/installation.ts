@@ -11,7 +11,6 @@ import {
   type ObjectRef,
   type ResourceType,
   type Role,
-  roles,
 } from '../../../kubernetes/resource-types.ts';
 import { describeOwner, findOwner } from '../plan/owners.ts';
 import { builtIn, RBAC_GROUP } from './resources.ts';
@@ -49,7 +48,6 @@ export interface Features {
   /** These two default to true. */
   jobHooks?: boolean;
   agonesSdk?: boolean;
-  writePaused: boolean;
   deleteProtection: boolean;
   hookKinds?: string;
 }
@@ -99,8 +97,6 @@ export async function readInstallation(client: KubernetesClient): Promise<Instal
   const controller = (await findController('Deployment')) ?? (await findController('StatefulSet'));
   const args = controller?.spec?.template.spec.containers[0]?.args ?? [];
   const namespaces = flagValue(args, '--namespaces')?.split(',');
-  // Its rules all have a namespace, so with a list it is no ClusterRole.
-  const writePaused = { namespace: namespaces?.[0], name: `${NAME}-write-paused` };
   const mode = flagValue(args, '--deployments');
   const features = {
     deployments: mode === 'opt-in' || mode === 'replace' ? mode : modeOf(await findRole('deployments')),
@@ -108,7 +104,6 @@ export async function readInstallation(client: KubernetesClient): Promise<Instal
     execHooks: args.includes('--exec-hooks') || (await findRole('exec-hooks')) !== undefined,
     jobHooks: flagValue(args, '--hook-providers')?.split(',').includes('job') || mayCreate(role, 'jobs'),
     agonesSdk: Boolean(flagValue(args, '--agones-sdk-image')) || mayCreate(role, 'rolebindings'),
-    writePaused: (await find(namespaces ? roles : clusterRoles, writePaused)) !== undefined,
     deleteProtection: (await find(admissionPolicies, { name: `${NAME}-delete-protection-workloads` })) !== undefined,
     hookKinds: flagValue(args, '--hook-kinds'),
   };
@@ -160,7 +155,6 @@ export function describeReinstall({ namespace, release, features }: Installation
     features.execHooks && '--exec-hooks',
     features.jobHooks && '--job-hooks',
     features.agonesSdk === false && '--no-agones-sdk',
-    features.writePaused && '--write-paused',
     features.deleteProtection && '--delete-protection',
     features.hookKinds && `--hook-kinds=${features.hookKinds}`,
     features.vms && '--vms --vm-agent-image IMAGE --vm-runtime-image IMAGE',

@@ -1,7 +1,9 @@
 /** `holdfast restart --pod --force`. The leader runs the hook's last attempt, and deletes the pod. Without a hook, this file does. */
 
 import { mayGoAtOnce, toEviction } from '../../../core/admission/protection.ts';
-import { UserFacingError } from '../../../core/errors.ts';
+import { buildRestartRequest } from '../../../core/admission/requests.ts';
+import { requesterOf } from '../../../core/commands/restart.ts';
+import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import { isInStep } from '../../../core/game-stop/hook-step.ts';
 import { asWorkload, findGuard, isGuarded } from '../../../core/guards/select.ts';
 import { isWaitRun } from '../../../core/hooks/names.ts';
@@ -11,14 +13,10 @@ import { isHookRunUnattended } from '../../../core/hooks/schedule.ts';
 import { waitEndOf } from '../../../core/players/deadline.ts';
 import { findGuardedGrace } from '../../../core/pods/grace-period.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import {
-  ALLOW_REMOVAL_ANNOTATION,
-  skipHookCommand,
-  WITHOUT_HOOK_ANNOTATION,
-} from '../../../core/pods/stop-commands.ts';
+import { skipHookCommand } from '../../../core/pods/stop-commands.ts';
+import type { StopRequester } from '../../../core/pods/stop-request.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
-import { RESTART_REQUESTED_ANNOTATION } from '../../../crds/api.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -27,56 +25,72 @@ import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, gameStatefulSets, hookRuns, playerGuards, pods } from '../../../kubernetes/resource-types.ts';
+import { createCommand } from '../commands/submit.ts';
 import { readFreshness } from '../overview/freshness.ts';
+import { type RestartOptions, toPodRequest } from './restart.ts';
 
 const POLL_MS = 500;
 /** For a user who cannot read the leader's Lease. It outlasts a change of leader, and the late start of a hook without Temporal. */
 const IDLE_MS = 90_000;
 
-interface ForceOptions {
+interface ForceOptions extends RestartOptions {
   skipHook?: boolean;
-  dryRun?: boolean;
   timeoutMs: number;
   onWait(message: string): void;
 }
 
 /** Returns its warnings once the pod is going. @throws UserFacingError if the pod stays. */
 export async function forceRestart(client: KubernetesClient, pod: Pod, options: ForceOptions): Promise<string[]> {
-  const { skipHook, dryRun = false } = options;
+  const { skipHook, reason, dryRun = false } = options;
   if (isTerminating(pod)) return [];
-  if (skipHook || !(await observe(client, pod)).needsHook) return await deleteNow(client, pod, dryRun);
-  await annotate(client, pod, requestOf(pod), dryRun);
+  const warnings: string[] = [];
+  // The Command proves who has asked, also if Holdfast is down. The force must work without it.
+  const command = await toPodRequest(client, pod)
+    .then((request) =>
+      createCommand(client, { ...request, verb: 'restart', reason, force: true, skipHook }, { dryRun }),
+    )
+    .catch((error: unknown) => void warnings.push(`the audit will lack your name. ${formatErrorLine(error)}`));
+  const requester = command ? requesterOf(command) : { cause: 'Restart' as const, reason };
+  if (skipHook || !(await observe(client, pod)).needsHook) {
+    await deleteNow(client, pod, requester, dryRun);
+    return warnings;
+  }
+  await annotate(client, pod, buildRestartRequest(pod, requester, { force: true }), dryRun).catch(
+    ignoreIfGone(client, pod),
+  );
   options.onWait(`pod/${pod.metadata.name} gets a last attempt of its hook. To delete it without, add --skip-hook.`);
-  return dryRun ? [] : await waitForLeader(client, pod, options.timeoutMs);
+  return dryRun ? warnings : [...warnings, ...(await waitForLeader(client, pod, requester, options.timeoutMs))];
 }
-
-const requestOf = ({ metadata: { uid = '' } }: Pod): Record<string, string> => ({
-  [ALLOW_REMOVAL_ANNOTATION]: 'true',
-  [RESTART_REQUESTED_ANNOTATION]: uid,
-});
 
 const annotate = (client: KubernetesClient, { metadata }: Pod, annotations: object, dryRun: boolean): Promise<Pod> =>
   client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, { metadata: { annotations } }), { dryRun });
 
 /** The webhook lets this pass even while Holdfast is down. That of 0.9.0 knows only the first annotation. */
-async function deleteNow(client: KubernetesClient, pod: Pod, dryRun: boolean): Promise<string[]> {
-  try {
-    await annotate(client, pod, { [ALLOW_REMOVAL_ANNOTATION]: 'true', [WITHOUT_HOOK_ANNOTATION]: 'true' }, dryRun);
-    const gracePeriodSeconds = isGuarded(pod) ? findGuardedGrace(pod) : undefined;
-    await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, gracePeriodSeconds, dryRun });
-  } catch (error) {
-    // Whoever waited for the pod may have removed it first.
-    if (!isApiError(error, 'notFound', 'conflict', 'invalid') || (await findStaying(client, pod))) throw error;
-  }
-  return [];
+async function deleteNow(client: KubernetesClient, pod: Pod, requester: StopRequester, dryRun: boolean): Promise<void> {
+  const gracePeriodSeconds = isGuarded(pod) ? findGuardedGrace(pod) : undefined;
+  await annotate(client, pod, buildRestartRequest(pod, requester, { force: true, skipHook: true }), dryRun)
+    .then(() => client.delete(pods, pod.metadata, { uid: pod.metadata.uid, gracePeriodSeconds, dryRun }))
+    .catch(ignoreIfGone(client, pod));
 }
+
+/** The leader, or whoever waited for the pod, may have removed it first. */
+const ignoreIfGone =
+  (client: KubernetesClient, pod: Pod) =>
+  async (error: unknown): Promise<void> => {
+    if (!isApiError(error, 'notFound', 'conflict', 'invalid') || (await findStaying(client, pod))) throw error;
+  };
 
 async function findStaying(client: KubernetesClient, { metadata }: Pod): Promise<Pod | undefined> {
   const pod = await findObject(client, pods, metadata);
   return pod && pod.metadata.uid === metadata.uid && !isTerminating(pod) ? pod : undefined;
 }
 
-async function waitForLeader(client: KubernetesClient, pod: Pod, timeoutMs: number): Promise<string[]> {
+async function waitForLeader(
+  client: KubernetesClient,
+  pod: Pod,
+  requester: StopRequester,
+  timeoutMs: number,
+): Promise<string[]> {
   const { name, namespace } = pod.metadata;
   const stays = (problem: string): Error =>
     new UserFacingError(
@@ -90,7 +104,7 @@ async function waitForLeader(client: KubernetesClient, pod: Pod, timeoutMs: numb
     const { needsHook, runs, nowMs } = await observe(client, current ?? pod);
     hasPassed ||= runs.some((run) => waitEndOf(run) === 'force' && run.status?.phase === 'Successful');
     if (current === undefined) break;
-    if (!needsHook) return await deleteNow(client, current, false);
+    if (!needsHook) return await deleteNow(client, current, requester, false).then(() => []);
     if (runs.some((run) => isAtWork(run, nowMs))) workedAtMs = Date.now();
     if ((await readFreshness(client)).outage?.reason === 'NoLeader')
       throw stays('no controller of Holdfast is leading, so its hook cannot run');
@@ -127,7 +141,13 @@ async function observe(
     const selection = { namespace, labelSelector: `${POD_UID_LABEL}=${uid}`, onServerTime };
     const [workload, { items }] = await Promise.all([findWorkload(client, pod), client.list(hookRuns, selection)]);
     const runs = items.filter(isStopHook);
-    const requested = { ...pod, metadata: { ...pod.metadata, annotations: { ...annotations, ...requestOf(pod) } } };
+    const requested = {
+      ...pod,
+      metadata: {
+        ...pod.metadata,
+        annotations: { ...annotations, ...buildRestartRequest(pod, { cause: 'Restart' }, { force: true }) },
+      },
+    };
     const stop = workload && toEviction(requested, workload, undefined, nowMs);
     // Few users may read Nodes.
     return { needsHook: stop !== undefined && !mayGoAtOnce({ ...stop, isNodeReady: true }, runs), runs, nowMs };

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { requestRestart, setImages } from './template-edits.ts';
+import { setImages } from './template-edits.ts';
 import type { WorkloadView } from './view.ts';
-
-const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 
 const workload = (annotations = {}) =>
   ({
@@ -48,17 +46,4 @@ test('writes nothing if the images are already set', () => {
 
 test('rejects an unknown container', () => {
   expect(() => set({ gaem: 'game:2' })).toThrow('spec.template has no container "gaem": it has proxy, log, game');
-});
-
-test.each([
-  [undefined, '2030-01-01T00:00:10Z'],
-  ['yesterday', '2030-01-01T00:00:10Z'],
-  ['2030-01-01T00:00:10Z', '2030-01-01T00:00:11Z'],
-  ['2030-01-01T03:00:00+02:00', '2030-01-01T01:00:01Z'],
-])('a restart after %s has the later time %s', (previous, want) => {
-  const { patch } = requestRestart(workload({ [RESTARTED_AT]: previous }), Date.parse('2030-01-01T00:00:10.5Z'));
-  expect(patch).toEqual({
-    kind: 'merge',
-    body: { metadata: { uid: 'u' }, spec: { template: { metadata: { annotations: { [RESTARTED_AT]: want } } } } },
-  });
 });

@@ -1,13 +1,10 @@
 /** Edits the pod template with the user's credentials, which starts an ordinary rollout. */
 
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
-import { updatesInPlace } from '../../../core/kinds.ts';
-import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../../core/pods/in-place/diff.ts';
 import { itemsOf } from '../../../core/util/plain-json.ts';
-import { formatRfc3339, parseTimestampMs } from '../../../core/util/timestamps.ts';
 import type { Container } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { type JsonPatchOperation, mergePatch, type Patch } from '../../../kubernetes/patches.ts';
+import type { JsonPatchOperation, Patch } from '../../../kubernetes/patches.ts';
 import { describeAdmission } from '../release/membership.ts';
 import { removeChangeCause } from '../revisions/change-cause.ts';
 import { adapterOf, pausedPathOf, readWorkload } from './adapters.ts';
@@ -35,7 +32,7 @@ interface EditResult {
 
 const ALL_CONTAINERS = '*';
 
-/** `edit` calls `setImages` or `requestRestart`. @throws UserFacingError if the edit or the API server refuses. */
+/** @throws UserFacingError if the edit or the API server refuses. */
 export async function editTemplate(
   client: KubernetesClient,
   key: WorkloadKey,
@@ -50,9 +47,13 @@ export async function editTemplate(
     throw new UserFacingError(`${formatWorkloadName(workload)} was not changed: ${formatErrorLine(cause)}`, { cause });
   });
   const conflicts = dryRun ? [] : await releaseFields(client, type, { before: workload, after });
+  return { workload, changes, holds: listHolds(workload), warnings: [...conflicts, ...warnings] };
+}
+
+/** Why an edit will not reach the pods yet. */
+export function listHolds(workload: WorkloadView): string[] {
   const { currentRevision, updateRevision } = workload.status ?? {};
-  const holds = [...describeHolds(workload), ...describeAdmission(workload, currentRevision !== updateRevision)];
-  return { workload, changes, holds, warnings: [...conflicts, ...warnings] };
+  return [...describeHolds(workload), ...describeAdmission(workload, currentRevision !== updateRevision)];
 }
 
 function describeHolds(workload: WorkloadView): string[] {
@@ -93,26 +94,4 @@ export function setImages(workload: WorkloadView, images: ReadonlyMap<string, st
   operations.push(...removeChangeCause(workload));
   if (changes.length === 0) return { changes };
   return { patch: { kind: 'json', operations }, changes, warnings: warnAboutGitOps(workload) };
-}
-
-/**
- * Only a later time requests a restart, so this also steps past a time from the same second or from a fast clock.
- * No manifest has the timestamp, so Flux and Argo CD leave it alone. They would restore a removed change cause, so that stays.
- */
-export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number, key = RESTARTED_AT): TemplateEdit {
-  const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[key]) || 0;
-  const time = formatRfc3339(Math.max(nowMs, previousMs + 1_000));
-  const template = { metadata: { annotations: { [key]: time } } };
-  return { patch: mergePatch({ uid: metadata.uid }, { spec: { template } }), changes: [`${key}: ${time}`] };
-}
-
-/** @throws UserFacingError if the workload would get new pods instead. */
-export function requestInPlaceRestart(workload: WorkloadView, nowMs: number): TemplateEdit {
-  const { type = 'RollingUpdate' } = workload.spec.updateStrategy ?? {};
-  if (updatesInPlace(workload)) return requestRestart(workload, nowMs, RESTARTED_IN_PLACE_AT);
-  const cause =
-    workload.kind === 'Deployment'
-      ? 'a Deployment always recreates its pods'
-      : `spec.updateStrategy.type is ${type}, and must be InplaceUpdate or HotPatchUpdate`;
-  throw new UserFacingError(`${formatWorkloadName(workload)} cannot restart in place: ${cause}`);
 }

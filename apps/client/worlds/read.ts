@@ -1,6 +1,7 @@
 /** Reads the worlds of a game workload or a guarded one, with their backups and its revisions. */
 import { worldIdOf } from '../../../core/backups/worlds/observation.ts';
-import { revisionNameOf, workloadOf } from '../../../core/backups/worlds/servers.ts';
+import { workloadOf } from '../../../core/backups/worlds/servers.ts';
+import { revisionNameOf } from '../../../core/pods/predicates.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
 import { findNewReplicaSet, withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { UserFacingError } from '../../../core/errors.ts';

@@ -1,6 +1,7 @@
 /** Plans and starts the restore of a claim. */
 import { WORLD_ANNOTATION, worldIdOf } from '../../../core/backups/worlds/observation.ts';
-import { isServer, listWriters, revisionNameOf } from '../../../core/backups/worlds/servers.ts';
+import { isServer, listWriters } from '../../../core/backups/worlds/servers.ts';
+import { revisionNameOf } from '../../../core/pods/predicates.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
 import { isRestoreOpen } from '../../../core/restic/backup.ts';

@@ -1,11 +1,11 @@
 /** Decides when a claim's lock is weakened or ends. Nothing else in Holdfast changes a lock. */
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import { awaitsBackup, isActive, isTerminating } from '../../pods/predicates.ts';
+import { awaitsBackup, isActive, isTerminating, revisionNameOf } from '../../pods/predicates.ts';
 import { compareAge, isSettled } from '../../restic/backup.ts';
 import { isHalfRestored, type LockMode, lockOf, refuses } from '../../restic/claim-lock.ts';
 import { hasWritten } from '../../restic/on-stop.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
-import { listWriters, revisionNameOf } from './servers.ts';
+import { listWriters } from './servers.ts';
 import { buildAtStop, findRetryWait, listAtStops, type StopObservation, type StopWrite } from './stops.ts';
 
 /** How long a stopped server waits for a backup that has not begun to copy. */

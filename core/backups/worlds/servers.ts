@@ -5,7 +5,7 @@ import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import { deploymentNameOf } from '../../deployment/replica-sets.ts';
 import { isGuarded } from '../../guards/select.ts';
 import { containerStatusOf } from '../../pods/containers.ts';
-import { isTerminal, revisionOf } from '../../pods/predicates.ts';
+import { isTerminal, revisionNameOf } from '../../pods/predicates.ts';
 import { listWorlds, listWritableMounts } from '../../pods/worlds.ts';
 import { REPOSITORY_LABEL } from '../../restic/protocol.ts';
 import { shortHash } from '../../util/hash.ts';
@@ -47,9 +47,6 @@ export function workloadOf(pod: Pod): string {
   const { kind, name } = controllerOf(pod) ?? { kind: 'Pod', name: pod.metadata.name };
   return deployment === undefined ? `${kind}/${name}` : `Deployment/${deployment}`;
 }
-
-/** The name of the pod's ControllerRevision or ReplicaSet. The admission policy derives the same. */
-export const revisionNameOf = (pod: Pod): string | undefined => revisionOf(pod) || controllerOf(pod)?.name;
 
 /** The user of most images that must not run as root. */
 const USUAL_USER = 1000;

@@ -7,7 +7,7 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { ControllerRevision, Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
-import type { StopPermit } from '../../game-stop/types.ts';
+import type { Grounds } from '../../game-stop/types.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { EndedPod } from '../../pods/game-end.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
@@ -44,8 +44,7 @@ interface PodItem {
 }
 
 /** A move that can stop a game. */
-interface StopItem extends PodItem {
-  permit: StopPermit;
+interface StopItem extends PodItem, Grounds {
   /** The wait for players that begins instead, if the last check of a pod without a mark gets no answer. */
   ifSilent?: { mark: Mark; template: string };
 }

@@ -46,7 +46,7 @@ spec:
     - name: labels
       expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]) && !key.startsWith("claims.holdfast.dev/"))
     - name: annotations
-      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/allocation-log","holdfast.dev/values","holdfast.dev/restart-requested","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
+      expression: (variables.changedAnnotations).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data","holdfast.dev/joins","holdfast.dev/allocation-log","holdfast.dev/values","holdfast.dev/restart-requested","holdfast.dev/stop-request","cluster-autoscaler.kubernetes.io/safe-to-evict","karpenter.sh/do-not-disrupt"]) && !key.startsWith("claims.holdfast.dev/"))
   validations:
     - expression: "!variables.isClaimant || object.spec == oldObject.spec"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "spec" + "."'

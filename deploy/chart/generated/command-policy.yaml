@@ -17,9 +17,9 @@ spec:
           - CREATE
   variables:
     - name: group
-      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev","Release":"holdfast.dev"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev","Release":"holdfast.dev","PlayerGuard":"holdfast.dev"}[object.spec.target.kind]'
     - name: resource
-      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes","Release":"releases"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes","Release":"releases","PlayerGuard":"playerguards"}[object.spec.target.kind]'
   validations:
     - expression: object.spec.user == request.userInfo.username
       messageExpression: '"spec.user must be the name of the sender, " + request.userInfo.username'
@@ -29,6 +29,9 @@ spec:
       reason: Forbidden
     - expression: '!has(object.spec.restart) || !object.spec.restart || authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check("restart").allowed()'
       messageExpression: request.userInfo.username + " lacks the RBAC verb " + "restart" + " on " + variables.resource + "/" + object.spec.target.name
+      reason: Forbidden
+    - expression: '!has(object.spec.pod) || !object.spec.?force.orValue(false) || authorizer.group("").resource("pods").namespace(request.namespace).name(object.spec.pod).check("delete").allowed()'
+      messageExpression: request.userInfo.username + " lacks the RBAC verb delete on pods/" + object.spec.pod + ", which spec.force needs"
       reason: Forbidden
     - expression: has(object.metadata.generateName) || has(object.spec.notAfter)
       message: spec.notAfter is required without metadata.generateName, so that the Command cannot act again if it is re-created.

@@ -12921,7 +12921,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: Command sends one command to a rollout, a Release or a VM, under the name and the permissions of its creator.
+          description: Command sends one command to a rollout, a game server, a Release or a VM, under the name and the permissions of its creator.
           type: object
           required:
             - spec
@@ -12943,10 +12943,30 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
-                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs.
+                - rule: (self.verb == 'restart' && self.target.kind in ["GameDeployment","GameStatefulSet","PlayerGuard"]) || self.target.kind != 'PlayerGuard' && (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs. A game workload also takes restart, and a PlayerGuard nothing else.
                   reason: FieldValueInvalid
                   fieldPath: .verb
+                - rule: "!has(self.podUid) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.pod)"
+                  message: The field podUid applies only to the restart of a server, with the field pod.
+                  reason: FieldValueInvalid
+                  fieldPath: .podUid
+                - rule: "!has(self.skipHook) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.force)"
+                  message: The field skipHook applies only to the restart of a server, with the field force.
+                  reason: FieldValueInvalid
+                  fieldPath: .skipHook
+                - rule: "!has(self.inPlace) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && !has(self.pod) && self.target.kind != 'PlayerGuard'"
+                  message: The field inPlace applies only to the restart of a whole game workload.
+                  reason: FieldValueInvalid
+                  fieldPath: .inPlace
+                - rule: "!has(self.step) || !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field step does not apply to the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .step
+                - rule: "!has(self.revision) || !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field revision does not apply to the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
                   message: The field step does not apply to a ComputeNode.
                   reason: FieldValueInvalid
@@ -12983,36 +13003,36 @@ spec:
                   message: The verbs admit, confirm and abandon are for workloads, and need a revision.
                   reason: FieldValueInvalid
                   fieldPath: .verb
-                - rule: '!has(self.withdraw) || self.verb in ["admit"]'
+                - rule: "!has(self.withdraw) || self.verb in [\"admit\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field withdraw applies only to the verb admit.
                   reason: FieldValueInvalid
                   fieldPath: .withdraw
-                - rule: '!has(self.mode) || self.verb in ["start","stop","restart"]'
+                - rule: "!has(self.mode) || self.verb in [\"start\",\"stop\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field mode applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .mode
-                - rule: '!has(self.gracePeriodSeconds) || self.verb in ["start","stop","restart"]'
+                - rule: "!has(self.gracePeriodSeconds) || self.verb in [\"start\",\"stop\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
-                - rule: '!has(self.cd) || self.verb in ["start","restart"]'
+                - rule: "!has(self.cd) || self.verb in [\"start\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field cd applies only to a ComputeNode, with the verb start or restart.
                   reason: FieldValueInvalid
                   fieldPath: .cd
-                - rule: '!has(self.node) || self.verb in ["migrate","recover"]'
+                - rule: "!has(self.node) || self.verb in [\"migrate\",\"recover\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
                   fieldPath: .node
-                - rule: '!has(self.restart) || self.verb in ["migrate"]'
+                - rule: "!has(self.restart) || self.verb in [\"migrate\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field restart applies only to a ComputeNode, with the verb migrate.
                   reason: FieldValueInvalid
                   fieldPath: .restart
-                - rule: '!has(self.backup) || self.verb in ["recover","restore"]'
+                - rule: "!has(self.backup) || self.verb in [\"recover\",\"restore\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field backup applies only to a ComputeNode, with the verb recover or restore.
                   reason: FieldValueInvalid
                   fieldPath: .backup
-                - rule: '!has(self.force) || self.verb in ["abortMigration","recover"]'
-                  message: The field force applies only to a ComputeNode, with the verb abortMigration or recover.
+                - rule: "!has(self.force) || self.verb in ['abortMigration', 'recover'] || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.pod)"
+                  message: The field force applies only to the verbs abortMigration and recover, and to the restart of one pod.
                   reason: FieldValueInvalid
                   fieldPath: .force
               properties:
@@ -13021,7 +13041,7 @@ spec:
                   required:
                     - kind
                     - name
-                  description: The workload, VM or Release, in the same namespace.
+                  description: The workload, guard, VM or Release, in the same namespace.
                   properties:
                     kind:
                       type: string
@@ -13031,6 +13051,7 @@ spec:
                         - Deployment
                         - ComputeNode
                         - Release
+                        - PlayerGuard
                       description: Kind of the target.
                     name:
                       type: string
@@ -13057,7 +13078,7 @@ spec:
                     - recover
                     - restore
                     - undoRestore
-                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
+                  description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs, and `restart` also for game workloads and guards.
                 user:
                   type: string
                   minLength: 1
@@ -13097,10 +13118,20 @@ spec:
                   description: "For `admit`: takes the admission back, so that the rollout waits for another one."
                   type: boolean
                 pod:
-                  description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.
+                  description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod, and `restart` only to this server.
                   type: string
                   minLength: 1
                   maxLength: 253
+                podUid:
+                  description: "For `restart`: leaves that pod's successor alone."
+                  type: string
+                  maxLength: 64
+                inPlace:
+                  description: "For `restart` of a whole game workload: keeps the pods."
+                  type: boolean
+                skipHook:
+                  description: "For `restart` with `force`: the hook gets no last attempt."
+                  type: boolean
                 mode:
                   description: "For a power command: `Hard` cuts the power. Defaults to `Soft`."
                   type: string
@@ -13130,7 +13161,7 @@ spec:
                   description: "For `migrate`: reboots a running guest once instead of moving it live. Also needs the RBAC verb `restart`."
                   type: boolean
                 force:
-                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off."
+                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off. For `restart` of a pod: cuts its players off, and also needs `delete` on it."
                   type: boolean
                 notAfter:
                   description: The Command expires at this time, if that is earlier than 60 seconds after its creation. Required without `metadata.generateName`, because a GitOps tool may create a named Command again.
@@ -15174,3 +15205,179 @@ spec:
                       type: string
                       maxLength: 16
                       description: A hash of the template of the pod's workload.
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: auditrecords.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.10.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: holdfast.dev
+  names:
+    kind: AuditRecord
+    listKind: AuditRecordList
+    plural: auditrecords
+    singular: auditrecord
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: IN
+          type: string
+          jsonPath: .spec.namespace
+        - name: POD
+          type: string
+          jsonPath: .spec.pod
+        - name: CAUSE
+          type: string
+          jsonPath: .spec.stop.cause
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: AuditRecord holds an entry of the audit in Holdfast's own namespace, until Temporal has it. Only Holdfast writes it.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Specification of the AuditRecord.
+              type: object
+              required:
+                - namespace
+                - kind
+                - name
+              properties:
+                namespace:
+                  type: string
+                  maxLength: 253
+                  description: Namespace of the workload or guard.
+                kind:
+                  type: string
+                  maxLength: 253
+                  description: Its kind.
+                name:
+                  type: string
+                  maxLength: 253
+                  description: Its name.
+                pod:
+                  description: The server, if the entry is about one.
+                  type: string
+                  maxLength: 253
+                request:
+                  description: A request to restart, as a sentence.
+                  type: string
+                  maxLength: 2048
+                stop:
+                  description: The stop of that server.
+                  type: object
+                  required:
+                    - time
+                    - podUid
+                    - cause
+                    - isForced
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: When the stop was allowed.
+                    podUid:
+                      type: string
+                      maxLength: 253
+                      description: UID of the pod.
+                    revision:
+                      description: Name of its ControllerRevision or ReplicaSet.
+                      type: string
+                      maxLength: 253
+                    cause:
+                      type: string
+                      enum:
+                        - Update
+                        - ScaleIn
+                        - Replacement
+                        - Restart
+                        - Restore
+                        - GameServerDeletion
+                        - Eviction
+                        - Deletion
+                        - WorkloadDeletion
+                        - Taint
+                        - Disruption
+                      description: Why the server stops.
+                    isInPlace:
+                      description: True if the pod stays.
+                      type: boolean
+                    images:
+                      description: A hash of the pod's images before the stop.
+                      type: string
+                      maxLength: 253
+                    user:
+                      description: Who asked for it.
+                      type: string
+                      maxLength: 512
+                    command:
+                      description: The Command in which that user did.
+                      type: string
+                      maxLength: 253
+                    isVerified:
+                      description: True if that Command proves the name.
+                      type: boolean
+                    fieldManagers:
+                      description: The tools whose edit of the spec has caused it.
+                      maxItems: 3
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                    reason:
+                      description: As the user or Kubernetes gave it.
+                      type: string
+                      maxLength: 1024
+                    players:
+                      description: The last count. Absent if it is unknown.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    isClaimed:
+                      description: True if the stop ends a match.
+                      type: boolean
+                    isForced:
+                      type: boolean
+                      description: True if it did not wait for the players.
+                    hook:
+                      description: Absent if the stop needed no hook. A game that gives no answer has its hook `bypassed`.
+                      type: string
+                      enum:
+                        - passed
+                        - failed
+                        - skipped
+                        - bypassed
+                        - unawaited
+                    end:
+                      description: How the game ended. Absent while the stop may still be called off.
+                      type: string
+                      enum:
+                        - clean
+                        - failed
+                        - killed
+                        - unknown
+                    exitCode:
+                      description: Its exit code.
+                      type: integer
+                      format: int64

@@ -14,6 +14,13 @@ controller:
   - apiGroups:
       - tkex.tencent.com
     resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - patch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
       - hookruns
     verbs:
       - get
@@ -414,6 +421,17 @@ agonesSdk:
     verbs:
       - create
 leaderElection:
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - auditrecords
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - patch
+      - delete
   - apiGroups:
       - coordination.k8s.io
     resources:

@@ -68,6 +68,25 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups:
+      - holdfast.dev
+    resources:
+      - commands
+    verbs:
+      - create
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - restart
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - playerguards
+    verbs:
+      - restart
+  - apiGroups:
       - tkex.tencent.com
     resources:
       - gamedeployments
@@ -97,12 +116,6 @@ rules:
       - patch
       - delete
       - deletecollection
-  - apiGroups:
-      - holdfast.dev
-    resources:
-      - commands
-    verbs:
-      - create
   - apiGroups:
       - holdfast.dev
     resources:
@@ -176,6 +189,102 @@ rules:
     verbs:
       - claim
       - agones-sdk
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: holdfast-moderator
+rules:
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+      - gamestatefulsets
+      - hooktemplates
+      - hookruns
+      - imageloaders
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments/scale
+      - gamestatefulsets/scale
+    verbs:
+      - get
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodes
+      - computedisks
+      - computenodebackups
+      - computebackuprepositories
+      - computebackupschedules
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - commands
+      - releases
+      - notifiers
+      - playerguards
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - list
+    resourceNames:
+      - holdfast-players
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - commands
+    verbs:
+      - create
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - restart
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - playerguards
+    verbs:
+      - restart
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+      - events
+      - persistentvolumeclaims
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - apps
+    resources:
+      - controllerrevisions
+      - deployments
+      - replicasets
+      - statefulsets
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

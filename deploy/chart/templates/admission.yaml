@@ -158,6 +158,8 @@ metadata:
 rules:
   # The Lease shows whether a controller is left to run hooks, and whether it has Temporal.
   - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [holdfast], verbs: [get] }
+  # Each stop that it allows gets a record.
+  - { apiGroups: [holdfast.dev], resources: [auditrecords], verbs: [create, patch] }
   {{- if .Values.maxDrainSeconds }}
   # A Lease for each drained node records when its drain began.
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, patch, delete] }

@@ -16,7 +16,7 @@ import { testTraffic } from './traffic.suite.ts';
 const FLAGS = ['--deployments=opt-in'];
 
 describeWith(ARGO_CD_PREREQUISITES, 'Argo CD', () => {
-  const prepare = async () => ({ install: [...FLAGS, '--write-paused'], controller: FLAGS });
+  const prepare = async () => ({ install: FLAGS, controller: FLAGS });
   const cluster = useOperator({ components: COMPONENTS, nodes: 2, prepare }, 'gamedeployments,releases,commands');
   const argo = useArgoCd(cluster);
   beforeAll(async () => {

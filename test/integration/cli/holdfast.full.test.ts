@@ -52,7 +52,6 @@ describe('install', () => {
     expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(15);
     expect(stdout).toMatch(/^kind: ClusterRoleBinding$/m);
     expect(stdout.match(/^kind: ValidatingAdmissionPolicy$/gm)).toHaveLength(16);
-    expect(stdout).not.toContain('holdfast-write-paused');
     expect(await installation.kubectl(['get', 'crd', '-o', 'name'])).not.toContain('tkex');
   });
 

@@ -30,6 +30,7 @@ const ORDER = [
   'guards',
   'deletion',
   'backups',
+  'records',
   'commands',
   'installation',
   'release',

@@ -59,6 +59,7 @@ export const MODULES: readonly Module[] = [
     paths: ['core/claims/', 'core/game-stop/outdated-run.ts'],
     keys: { CLAIMED_AT_ANNOTATION: 'holdfast.dev/claimed-at' },
   },
+  { paths: ['core/pods/stop-request.ts'], keys: { STOP_REQUEST_ANNOTATION: 'holdfast.dev/stop-request' } },
   // Users write the last two, so commands and messages name them.
   {
     paths: ['core/admission/', 'core/pods/stop-commands.ts', 'apps/client/workload/', 'apps/cli/targets.ts'],

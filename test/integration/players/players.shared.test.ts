@@ -11,7 +11,7 @@ let node: GameNode;
 beforeAll(async () => {
   node = await openGameNode(cluster, CORDONED_NODES.players);
   return async () => {
-    await cluster.kubectl('delete', 'gamedeployments', '--all');
+    await cluster.kubectl('delete', 'gamedeployments,gamestatefulsets', '--all');
     await node.close();
   };
 });
@@ -28,6 +28,16 @@ test('an update and a scale-in take the empty servers, and the occupied one foll
   node.serverOf(busy).players = 0;
   await cluster.waitFor('gamedeployment/lobby', 'Ready');
   expect((await node.read(busy)).spec.containers[0]?.image).toBe('game:2');
+});
+
+test('the audit has who forced a restart, why, and with how many players', async () => {
+  const [pod] = await node.create('GameStatefulSet', 'zone', { replicas: 1, serviceName: 'zone' });
+  await node.join(pod!);
+  await cluster.holdfast('restart', '--pod=zone-0', '--force', '--reason=it lags');
+  await expect
+    .poll(() => cluster.holdfast('audit', '--pod=zone-0'))
+    .toMatch(/zone-0 was stopped by force with 1 player, for a restart by `.+` \(verified\): `it lags`/);
+  node.serverOf(pod!).players = 0;
 });
 
 test('maxWaitSeconds ends the wait for a server that never empties', async () => {

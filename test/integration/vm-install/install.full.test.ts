@@ -137,7 +137,6 @@ describe('rendering', () => {
     ['Expected an image', ['--vm-agent-image=']],
     ['Expected labels', ['--vm-node-selector=pool']],
     ['Expected names', ['--vm-pull-secrets=a,']],
-    ['cannot be used with', ['--vm-member', '--write-paused']],
   ])('holdfast install fails with: %s', async (message, flags) => {
     await expect(renderInstall(...flags)).rejects.toThrow(message);
   });

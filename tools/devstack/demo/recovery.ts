@@ -1,13 +1,14 @@
 /** The recovery demo: a guest writes, is backed up to an S3 server, loses its node, and comes back on another. */
-import { createRepository } from './repository.ts';
+
 import { join } from 'node:path';
 import { OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
-import { type S3Server, startS3 } from '../s3.ts';
+import { startS3 } from '../s3.ts';
 import type { Devstack } from '../stack.ts';
-import { BUCKET_PATH, backupManifest, REPOSITORY, repositoryManifest, secretManifest } from '../vm/backups.ts';
+import { backupManifest } from '../vm/backups.ts';
 import { GuestWriter } from '../vm/guest-writer.ts';
 import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
 import { applyAndWait, createVm, printNextStep, VM_NAME } from './guest.ts';
+import { createRepository } from './repository.ts';
 
 const BACKUP = `${VM_NAME}-monday`;
 

@@ -14,7 +14,6 @@ export type Check = (object: KubernetesObject, planned: PlannedEdit) => void;
 export interface EditOptions {
   check: Check;
   dryRun: boolean;
-  /** Only for a rollback. */
   reason?: string;
 }
 

@@ -6,7 +6,7 @@ import { requestCommand } from '../../../../core/pods/stop-commands.ts';
 import { isControlledBy } from '../../../../core/util/ownership.ts';
 import type { KubernetesClient } from '../../../../kubernetes/client.ts';
 import { readWorkload } from '../../../client/workload/adapters.ts';
-import { readServers, restartPod } from '../../../client/workload/restart-pods.ts';
+import { readServers, restartPod } from '../../../client/workload/restart.ts';
 import type { WorkloadKey } from '../../../client/workload/view.ts';
 import type { EditOptions } from './check.ts';
 
@@ -14,7 +14,7 @@ export async function restartServer(
   client: KubernetesClient,
   key: WorkloadKey,
   name: string,
-  { check, dryRun }: EditOptions,
+  { check, ...options }: EditOptions,
 ): Promise<string> {
   const { workload } = await readWorkload(client, key);
   const [pod] = await readServers(client, key.namespace, [name], key.name);
@@ -30,6 +30,6 @@ export async function restartServer(
     warnings: [],
     command: requestCommand(key.namespace, name),
   });
-  const result = await restartPod(client, pod, { dryRun });
+  const result = await restartPod(client, pod, options);
   return `Pod ${name} ${result === 'deleted' ? 'is already stopping' : 'restarts as soon as it may stop'}.`;
 }

@@ -14,7 +14,7 @@ import { parseBody, parseTarget } from '../input.ts';
 import type { Check } from './check.ts';
 import { restartServer } from './pod.ts';
 import { rollBackRelease } from './release.ts';
-import { restartWorkload, rollBackWorkload } from './workload.ts';
+import { restartAll, rollBackWorkload } from './workload.ts';
 import { rollBackWithWorlds } from './worlds.ts';
 
 const bodySchema = z.strictObject({
@@ -70,6 +70,6 @@ export async function sendEdit(client: KubernetesClient, body: unknown): Promise
   if (pod !== undefined && verb !== 'restart') throw new UserFacingError(`verb ${verb} does not apply to a pod`);
   if (kind === 'Release') return reply(await rollBackRelease(client, key, options));
   if (pod !== undefined) return reply(await restartServer(client, { ...key, kind }, pod, options));
-  if (verb === 'restart') return reply(await restartWorkload(client, { ...key, kind }, options));
+  if (verb === 'restart') return reply(await restartAll(client, { ...key, kind }, options));
   return reply(await rollBackWorkload(client, { ...key, kind }, toRevision, options));
 }

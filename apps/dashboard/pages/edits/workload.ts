@@ -8,7 +8,7 @@ import { isUnsettled } from '../../../client/config-maps/live.ts';
 import { findMembership } from '../../../client/release/membership.ts';
 import { rollBack } from '../../../client/revisions/rollback.ts';
 import { warnAboutGitOps } from '../../../client/workload/gitops.ts';
-import { editTemplate, requestRestart, type TemplateEdit } from '../../../client/workload/template-edits.ts';
+import { restartWorkload } from '../../../client/workload/restart.ts';
 import type { HistoryEntry, WorkloadKey, WorkloadView } from '../../../client/workload/view.ts';
 import { describeRevision, describeSpec } from '../workload/spec-text.ts';
 import { type EditOptions, toSentences } from './check.ts';
@@ -61,12 +61,12 @@ export async function rollBackWorkload(
   return toSentences(`The spec has the template of revision ${target.name} again`, ...warnings);
 }
 
-export async function restartWorkload(
+export async function restartAll(
   client: KubernetesClient,
   key: WorkloadKey,
-  { check, dryRun }: EditOptions,
+  { check, ...options }: EditOptions,
 ): Promise<string> {
-  const edit = (workload: WorkloadView): TemplateEdit => {
+  const checkWorkload = (workload: WorkloadView): void =>
     check(workload, {
       basis: [revisionTemplateOf(workload), isUnsettled(workload)],
       now: describeSpec(workload),
@@ -78,8 +78,6 @@ export async function restartWorkload(
       warnings: [],
       command: holdfastCommand('restart', workload),
     });
-    return requestRestart(workload, Date.now());
-  };
-  const { holds, warnings } = await editTemplate(client, key, edit, { dryRun });
+  const { holds, warnings } = await restartWorkload(client, key, { ...options, check: checkWorkload });
   return toSentences('The template has a new restart time', ...holds, ...warnings);
 }

@@ -23,7 +23,7 @@ import type { PodHookCondition } from '../../../../crds/workload-status.ts';
 import { formatHolders, listAddress } from '../../../client/claims/describe.ts';
 import { describePlayers } from '../../../client/overview/types.ts';
 import type { RevisionRole } from '../../../client/workload/description-types.ts';
-import { isServer } from '../../../client/workload/restart-pods.ts';
+import { isServer } from '../../../client/workload/restart.ts';
 import type { Server } from '../../../client/workload/view.ts';
 import { POD_STATES, type PodRow, type Pods } from '../../protocol/workload-page.ts';
 import { hasEndedMatch } from '../diagnosis/pod-trouble.ts';

@@ -96,3 +96,28 @@ spec:
   revision: lobby-7d9f
   withdraw: true
   notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: world-force
+spec:
+  target: { kind: PlayerGuard, name: world }
+  verb: restart
+  user: ana
+  pod: world-0
+  podUid: 0b0e6a52-5d0c-4a53-9d0e-0d6f1c7f3a11
+  force: true
+  skipHook: true
+  notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: lobby-restart
+spec:
+  target: { kind: GameDeployment, name: lobby }
+  verb: restart
+  user: ana
+  inPlace: true
+  notAfter: "2026-01-01T10:01:00Z"

@@ -1,0 +1,69 @@
+/** Stores the record of a planned move that stops a server. */
+import { findEditors } from '../../core/audit/editors.ts';
+import { findDeletionCause } from '../../core/game-stop/occasion.ts';
+import type { Count } from '../../core/game-stop/types.ts';
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
+import { findRequester } from '../../core/pods/stop-request.ts';
+import { buildStopRecord, isRecorded, type Reasons } from '../../core/records/build.ts';
+import { readChangeCause } from '../../core/rollout/change.ts';
+import type { StoppingMove } from '../../core/workload/plan/types.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { CheckContext } from '../pods/check-context.ts';
+import { workloadTypeOf } from '../workload/kinds.ts';
+
+/** The caches drop `managedFields`. One read serves all moves that see the same workload. */
+const liveWorkloads = new WeakMap<GameWorkload, Promise<GameWorkload | undefined>>();
+
+/** With neither a count nor a hook, the patch spares the game. */
+const stopsGame = (move: StoppingMove): boolean =>
+  move.act === 'delete' ||
+  ((move.act === 'close-gate' ? move.thenPatch : !move.isHot) && (move.permit !== 'none' || move.hook !== undefined));
+
+/** Returns false if the move must wait, because the API server has not taken its record. */
+export async function recordMove(move: StoppingMove, context: CheckContext, count?: Count): Promise<boolean> {
+  const { ports, namespace, observed } = context;
+  const pod = ports.stores.pods.in(namespace).getByUid(move.uid);
+  if (ports.storeRecord === undefined || pod === undefined || !stopsGame(move)) return true;
+  const server = {
+    pod,
+    workload: observed.workload,
+    permit: move.permit,
+    hook: move.hook,
+    count,
+    nowMs: ports.nowMs(),
+  };
+  if (!isRecorded(server)) return true;
+  const reasons = { ...(await explain(move, pod, context)), isInPlace: move.act !== 'delete' || undefined };
+  return await ports.storeRecord(buildStopRecord(server, reasons)).then(
+    () => true,
+    () => false,
+  );
+}
+
+async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckContext): Promise<Reasons> {
+  const { workload, input } = observed;
+  if (move.act === 'delete' && move.cause !== undefined && move.cause !== 'update') return { cause: 'Replacement' };
+  const isScaleIn =
+    move.act === 'delete' && findDeletionCause(pod, workload, move.cause ? 'Update' : 'ScaleIn') === 'ScaleIn';
+  const target = 'revision' in move ? move.revision : input.allowance?.revision;
+  // After an abort, the pod does not go where the last edit has pointed.
+  if (!isScaleIn && target !== workload.status?.updateRevision) return { cause: 'Update', reason: move.reason };
+  const [from, to] = [revisionOf(pod), target].map(
+    (name) => input.revisions.find((each) => each.name === name)?.template.metadata?.annotations,
+  );
+  const restarts = isScaleIn ? [] : [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]);
+  const [restarter] = restarts.flatMap((key) => findRequester(workload, to?.[key] ?? '') ?? []);
+  if (restarter !== undefined) return restarter;
+  const live = await liveWorkloads.getOrInsertComputed(workload, () =>
+    ports.client.get(workloadTypeOf(workload.kind), workload.metadata).catch(() => undefined),
+  );
+  const fields = isScaleIn ? ['replicas', 'scaleStrategy', 'reserveOrders'] : ['template'];
+  const paths = fields.map((field) => ['spec', field]);
+  return {
+    cause: isScaleIn ? 'ScaleIn' : 'Update',
+    fieldManagers: live && findEditors(live, paths).slice(0, 3),
+    reason: (!isScaleIn && readChangeCause(workload)) || move.reason,
+  };
+}

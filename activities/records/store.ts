@@ -1,0 +1,24 @@
+import { formatErrorLine } from '../../core/errors.ts';
+import type { AuditRecord } from '../../crds/audit-record.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { ensure } from '../../kubernetes/idempotent-writes.ts';
+import { auditRecords } from '../../kubernetes/resource-types.ts';
+import type { Ports } from '../ports.ts';
+
+/** Replaces the record of that name, unless `isFallback`. @throws ApiError if another attempt may work. */
+export type StoreRecord = (record: AuditRecord, options?: { isFallback?: boolean; signal?: AbortSignal }) => Promise<void>;
+
+/** In Holdfast's own namespace, no team can forge a record or delete it, and it outlasts the team's namespace. */
+export const createRecordStore =
+  ({ client, log }: Pick<Ports, 'client' | 'log'>, namespace: string): StoreRecord =>
+  async (record, { isFallback, signal } = {}) => {
+    const body = { ...record, metadata: { namespace, name: record.metadata.name } };
+    try {
+      if (isFallback) await ensure(client, auditRecords, body, { signal });
+      else await client.patch(auditRecords, body.metadata, { kind: 'apply', body, force: true }, { signal });
+    } catch (error) {
+      // A missing CRD or permission must hold up no drain.
+      if (!isApiError(error, 'forbidden', 'notFound', 'invalid', 'badRequest')) throw error;
+      log.warn({ pod: record.spec.pod, problem: formatErrorLine(error) }, 'an AuditRecord was refused');
+    }
+  };

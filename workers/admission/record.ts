@@ -1,0 +1,53 @@
+/** Stores the record of a removal that a review has allowed. */
+import { readDeployment } from '../../activities/guards/read.ts';
+import { findRestartRequester, type StoredRequest } from '../../core/admission/requests.ts';
+import { findEditors } from '../../core/audit/editors.ts';
+import type { Count, Grounds, Stop } from '../../core/game-stop/types.ts';
+import { findOwnerWish } from '../../core/guards/owner.ts';
+import { buildStopRecord, isRecorded, type Reasons } from '../../core/records/build.ts';
+import { readChangeCause } from '../../core/rollout/change.ts';
+import type { PodRemovalPorts } from './judge-stop.ts';
+
+export interface AllowedRemoval extends Partial<Grounds> {
+  stop: Stop;
+  count?: Count;
+  /** What the request is, and who sends it. Absent for the leader's own look. */
+  request?: { isEviction: boolean; user?: string };
+  stored?: StoredRequest;
+  /** The ReplicaSet or StatefulSet, if the request is its own. */
+  owner?: Parameters<typeof findOwnerWish>[1];
+}
+
+const STORED_CAUSES = { restart: 'Restart', deletedOwner: 'WorkloadDeletion', taint: 'Taint' } as const;
+
+/** @throws ApiError, unless the removal is forced. The leader then records what it sees. */
+export async function recordRemoval(ports: PodRemovalPorts, removal: AllowedRemoval, signal: AbortSignal): Promise<void> {
+  const { stop, request } = removal;
+  const server = { ...removal, pod: stop.pod, workload: stop.workload, nowMs: ports.nowMs() };
+  if (ports.storeRecord === undefined || !isRecorded(server)) return;
+  // Holdfast repeats a request to give it a longer grace period.
+  const isFallback = request?.user?.startsWith(`system:serviceaccount:${ports.ownNamespace}:holdfast`);
+  try {
+    await ports.storeRecord(buildStopRecord(server, await explain(ports, removal, signal)), { isFallback, signal });
+  } catch (error) {
+    if (!stop.isForced) throw error;
+  }
+}
+
+async function explain(
+  { client }: PodRemovalPorts,
+  { stop: { pod, isForced }, request, stored, owner }: AllowedRemoval,
+  signal: AbortSignal,
+): Promise<Reasons> {
+  if (stored === 'deletedOwner' || (stored && (request === undefined || (isForced && stored === 'restart'))))
+    return (stored === 'restart' && findRestartRequester(pod)) || { cause: STORED_CAUSES[stored] };
+  if (owner === undefined)
+    return { cause: request?.isEviction ? 'Eviction' : 'Deletion', user: request?.user?.slice(0, 512) };
+  const deployment = await readDeployment(client, owner, signal);
+  const [edited, isUpdate] = [deployment ?? owner, findOwnerWish(pod, owner, deployment) === 'Update'];
+  return {
+    cause: isUpdate ? 'Update' : 'ScaleIn',
+    fieldManagers: findEditors(edited, [['spec', isUpdate ? 'template' : 'replicas']]).slice(0, 3),
+    reason: isUpdate ? readChangeCause(edited) : undefined,
+  };
+}
