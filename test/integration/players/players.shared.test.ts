@@ -30,16 +30,6 @@ test('an update and a scale-in take the empty servers, and the occupied one foll
   expect((await node.read(busy)).spec.containers[0]?.image).toBe('game:2');
 });
 
-test('the audit has who forced a restart, why, and with how many players', async () => {
-  const [pod] = await node.create('GameStatefulSet', 'zone', { replicas: 1, serviceName: 'zone' });
-  await node.join(pod!);
-  await cluster.holdfast('restart', '--pod=zone-0', '--force', '--reason=it lags');
-  await expect
-    .poll(() => cluster.holdfast('audit', '--pod=zone-0'))
-    .toMatch(/zone-0 was stopped by force with 1 player, for a restart by `.+` \(verified\): `it lags`/);
-  node.serverOf(pod!).players = 0;
-});
-
 test('maxWaitSeconds ends the wait for a server that never empties', async () => {
   const [busy] = await node.create('GameDeployment', 'arena', {
     replicas: 1,
@@ -83,4 +73,14 @@ test('an abort keeps a canary that passes its probe and refuses the query, and s
     .toMatchObject({ message: expect.stringContaining(unseen) });
   await node.untilRun(pod!, 'Running');
   expect(await node.imagesOf('mesh')).toEqual(['game:2']);
+});
+
+test('the audit has who forced a restart, why, and with how many players', async () => {
+  const [pod] = await node.create('GameStatefulSet', 'zone', { replicas: 1, serviceName: 'zone' });
+  await node.join(pod!);
+  await cluster.holdfast('restart', '--pod=zone-0', '--force', '--reason=it lags');
+  await expect
+    .poll(() => cluster.holdfast('audit', '--pod=zone-0'))
+    .toMatch(/zone-0 was stopped by force with 1 player, for a restart by `.+` \(verified\): `it lags`/);
+  node.serverOf(pod!).players = 0;
 });
