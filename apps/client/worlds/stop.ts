@@ -71,7 +71,10 @@ export function describeProgress(backup: ComputeNodeBackup): string {
   return printable(`${spec.claim}: ${status?.restore ? 'restore' : 'backup'} ${phase}${message ? `. ${message}` : ''}`);
 }
 
-/** Returns them once all have ended, or the time is up. `onProgress` gets each change once. */
+/** Most steps take less, and their messages describe a fault that has not happened. */
+const QUIET_MS = 3_000;
+
+/** Returns them once all have ended, or the time is up. `onProgress` gets each state once, if it lasts. */
 export async function followBackups(
   client: KubernetesClient,
   backups: readonly ComputeNodeBackup[],
@@ -82,7 +85,7 @@ export async function followBackups(
     lines,
     outcome: { state: current.every(isSettled) ? ('completed' as const) : ('progressing' as const) },
   });
-  let printed = new Set<string>();
+  let dueMs = new Map<string, number>();
   const { current } = await follow(
     {
       initial: toReading(backups),
@@ -90,8 +93,13 @@ export async function followBackups(
         toReading(await Promise.all(backups.map(({ metadata }) => readExisting(client, computeNodeBackups, metadata)))),
       whenUnreadable: (last, problem) => toReading(last.current, [`The status cannot be read: ${problem}`]),
       onProgress({ lines }) {
-        for (const line of new Set(lines).difference(printed)) onProgress(line);
-        printed = new Set(lines);
+        const nowMs = performance.now();
+        dueMs = new Map(lines.map((line) => [line, dueMs.get(line) ?? nowMs + QUIET_MS]));
+        for (const [line, atMs] of dueMs) {
+          if (atMs > nowMs) continue;
+          onProgress(line);
+          dueMs.set(line, Number.POSITIVE_INFINITY);
+        }
       },
     },
     timeoutMs,

@@ -38,7 +38,20 @@ const keyOf = (namespace: string | undefined): Key => ({ namespace, name: 'world
 export function backUpAtStops(ports: StopPorts): () => void {
   const { servers, backups } = ports;
   const listAll = (): KubernetesObject[] => [...servers.list(), ...backups.list().filter(lockOf)];
-  return startLoop({
+  // `holdfast unlock` and `holdfast move` end locks too.
+  const stopWaking = startLoop({
+    log: ports.log,
+    failureMessage: 'failed to wake the workloads of an unlocked claim; retrying',
+    watch: ({ add }) => [
+      backups.onChange((change) => {
+        const before = change.kind === 'modified' ? change.previous : change.object;
+        if (lockOf(before) && (change.kind === 'deleted' || lockOf(before) !== lockOf(change.object)))
+          add(keyOf(before.metadata.namespace));
+      }),
+    ],
+    reconcile: ({ namespace }, signal) => wakeRefused(ports, namespace, signal),
+  });
+  const stopBackingUp = startLoop({
     log: ports.log,
     failureMessage: 'failed to back up a stopped server, or to unlock its claim; retrying',
     isUrgent: true,
@@ -51,6 +64,10 @@ export function backUpAtStops(ports: StopPorts): () => void {
     ],
     reconcile: ({ namespace }, signal) => reconcileStops(ports, namespace, signal),
   });
+  return () => {
+    stopWaking();
+    stopBackingUp();
+  };
 }
 
 export async function reconcileStops(
@@ -66,7 +83,6 @@ export async function reconcileStops(
     ...(await planDeletedNamespace(ports, observation.pods, signal)),
   ];
   await settleEach(writes, (each) => write(ports, each, signal));
-  if (writes.some(({ kind }) => kind === 'lock')) await wakeRefused(ports, namespace, signal);
 }
 
 /** The claims of such a namespace are deleted only after its pods, and it accepts no backup meanwhile. */
