@@ -28,7 +28,7 @@ export function refuses(backup: ComputeNodeBackup, revision: string | undefined)
 
 /** The claim's files may be a mix of two states. Whoever removes the lock has accepted that. */
 export const isHalfRestored = (backup: ComputeNodeBackup): boolean =>
-  lockOf(backup) !== undefined &&
+  lockOf(backup) === 'all' &&
   backup.status?.restore?.startedAt !== undefined &&
   backup.status.restore.phase !== 'Completed';
 

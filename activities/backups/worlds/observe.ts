@@ -6,7 +6,6 @@ import type { Backup } from '../../../core/restic/backup.ts';
 import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { computeBackupRepositories, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import { hookRunType } from '../../ports.ts';
 import { listBackupsOfClaim, listTurns } from '../indexes.ts';
@@ -24,9 +23,8 @@ export async function observeWorld(ports: BackupPorts, backup: Backup, listPods:
   const { client, backups, repositories, local } = ports;
   const { namespace, name } = backup.metadata;
   const { claim = '', repository = '', restore } = backup.spec;
-  // Before the pod is created, the result has every maintenance and backup that began before this backup's transfer.
+  // Before the pod is created, the result has every maintenance that began before this backup's transfer.
   const isBeginning = backup.status.transfer?.stage === 'Creating';
-  if (isBeginning) await whenCached(backups, backup);
   const readRepository = async (name = '') =>
     isBeginning
       ? await findObject(client, computeBackupRepositories, { namespace, name })

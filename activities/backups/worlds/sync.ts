@@ -8,6 +8,7 @@ import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { recordEvent } from '../../../kubernetes/event-recorder.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
+import { whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
 import { type StepKey, stampStepError } from '../../step-runner.ts';
@@ -24,6 +25,14 @@ export interface SyncedWorld {
 const isSynced = ({ backups, repositories }: BackupPorts, namespace: string | undefined): boolean =>
   backups.in(namespace).isSynced && repositories.in(namespace).isSynced;
 
+/** Before a hook or a pod starts, the cache must have every backup that began before this one's transfer. */
+async function hasEarlierBackups({ backups }: BackupPorts, backup: Backup): Promise<boolean> {
+  const { namespace, resourceVersion = '0' } = backup.metadata;
+  if (backup.status.transfer?.stage !== 'Creating') return true;
+  await whenCached(backups, backup);
+  return backups.in(namespace).hasReached(resourceVersion);
+}
+
 const plan = ({ nowMs, timeoutMs }: BackupPorts, backup: Backup, observation: WorldObservation): WorldPlan =>
   planWorldBackup(backup, observation, { nowMs: nowMs(), timeoutMs, newId: randomUUID() });
 
@@ -38,7 +47,7 @@ export function syncWorldBackup(
     if (stored?.spec.claim === undefined) return undefined;
     const stepError = outcome ? stampStepError(ports, outcome.stepError, stored) : stored.status?.stepError;
     const backup = { ...stored, status: { ...stored.status, stepError } };
-    if (!isSynced(ports, key.namespace)) return { backup };
+    if (!isSynced(ports, key.namespace) || !(await hasEarlierBackups(ports, backup))) return { backup };
     const observation = await observeWorld(ports, backup, listPodsWith(ports));
     const { status, step } = plan(ports, backup, observation);
     if (canonicalJson(status) === canonicalJson(stored.status)) return { backup, observation, step };

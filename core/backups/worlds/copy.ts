@@ -121,7 +121,9 @@ function begin(initial: Backup, observation: Observed, options: BackupPlanOption
   if (problem !== undefined)
     return problem.reason === 'ClaimInUse' ? giveUp(backup, problem) : wait(backup, problem, options);
   const halfRestore = findHalfRestore(observation);
-  if (isOpen(backup) && spec.restore && (spec.restore.skipBackup || halfRestore || !site.claim?.spec?.volumeName))
+  // A pod that exists already may still bind the claim, and write to it.
+  const isEmpty = !site.claim?.spec?.volumeName && site.writers.length === 0;
+  if (isOpen(backup) && spec.restore && (spec.restore.skipBackup || halfRestore || isEmpty))
     return begin({ ...backup, status: { ...status, ...NO_CAUSE, phase: 'Skipped' } }, observation, options);
   if (isOpen(backup) && halfRestore) return giveUp(backup, halfRestore);
   const obstacle = findObstacle(backup, observation) ?? findEarlierAttempt(backup, site);
@@ -170,15 +172,13 @@ function follow(
   const { spec, status } = backup;
   const task = site.restic && taskIdOf(site.restic.pod) === transfer.id ? outcomeOf(site.restic, options) : undefined;
   if (task === undefined && transfer.stage === 'Creating') return prepare(backup, transfer, observation, options);
-  const hasChanged = transfer.stage !== 'Sent' && !keepsConsistency(backup, site);
-  if (task?.kind === 'succeeded' && !(hasChanged && needsLock(backup)))
-    return complete(backup, task.report, hasChanged, options);
-  if (hasChanged && (transfer.stage !== 'Creating' || spec.stop))
+  if (transfer.stage !== 'Sent' && !keepsConsistency(backup, site))
     return restart(
       backup,
-      { reason: 'ServerChanged', message: 'A server started or restarted during the copy' },
+      { reason: 'ServerChanged', message: 'A server started or stopped during the copy' },
       options,
     );
+  if (task?.kind === 'succeeded') return complete(backup, task.report, options);
   if (task === undefined) return restart(backup, { reason: 'PodLost', message: 'The restic pod was deleted' }, options);
   if ('cause' in task) {
     if (task.kind === 'starting') return isOpen(backup) ? { ...status, ...task.cause } : status;
@@ -219,7 +219,10 @@ function prepare(
   const [server, second] = listHookedServers(backup, site);
   if (second !== undefined)
     return giveUp(backup, { reason: 'SeveralServers', message: 'spec.hooks: more than one server runs on the claim' });
-  const held = { ...backup, status: { ...status, hold: status.hold ?? (server && beginHold(backup, server)) } };
+  // The `after` of an earlier backup is being repeated, and could end a new hold at any time.
+  const mayHold = server && isActive(server) && !observation.siblings.some((each) => each.status?.hold);
+  const hold = status.hold ?? (mayHold ? beginHold(backup, server) : undefined);
+  const held = { ...backup, status: { ...status, hold } };
   return { ...held.status, consistency: consistencyOf(held, site) };
 }
 
@@ -230,12 +233,7 @@ function restart(backup: Backup, cause: Cause, options: BackupPlanOptions): Back
   return { ...backup.status, ...ENDED, restarts, ...(isOpen(backup) && { phase: 'Pending', ...cause }) };
 }
 
-function complete(
-  backup: Backup,
-  { snapshot }: ResticReport,
-  hasChanged: boolean,
-  options: BackupPlanOptions,
-): BackupStatus {
+function complete(backup: Backup, { snapshot }: ResticReport, options: BackupPlanOptions): BackupStatus {
   const { status } = backup;
   const now = new Date(options.nowMs).toISOString();
   if (!isOpen(backup))
@@ -245,11 +243,5 @@ function complete(
       reason: 'SnapshotIncomplete',
       message: 'The restic pod has reported no snapshot of this backup',
     });
-  return {
-    ...status,
-    ...ENDED,
-    ...NO_CAUSE,
-    ...toCompletedStatus(snapshot, now),
-    ...(hasChanged && { consistency: 'Running' }),
-  };
+  return { ...status, ...ENDED, ...NO_CAUSE, ...toCompletedStatus(snapshot, now) };
 }

@@ -17,8 +17,7 @@ import { type Backup, fail, isOpen } from '../../restic/backup.ts';
 import { BACKUP_LABEL } from '../../restic/names.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { shortHash } from '../../util/hash.ts';
-import type { Site, WorldObservation } from './observation.ts';
-import { usesClaim } from './obstacles.ts';
+import type { Site } from './observation.ts';
 import { isServer, processOf } from './servers.ts';
 
 /** A hook that never ends would keep `after` from running. */
@@ -44,19 +43,15 @@ export function beginHold({ spec, status }: Backup, pod: Pod): BackupHold {
   };
 }
 
-export function advanceHold(
-  backup: Backup,
-  observation: WorldObservation & { site: Site },
-  nowMs: number,
-): BackupStatus {
+export function advanceHold(backup: Backup, site: Site, nowMs: number): BackupStatus {
   const { spec, status } = backup;
   const { hold, transfer } = status;
-  if (hold === undefined || findHeldPod(hold, observation.site) === undefined) return { ...status, hold: undefined };
-  const result = readResult(backup, observation.site);
+  if (hold === undefined || findHeldPod(hold, site) === undefined) return { ...status, hold: undefined };
+  const result = readResult(backup, site);
   if (hold.stage === 'Before') {
     if (result === undefined) return status;
     const next = result === 'passed' || !isOpen(backup) ? status : fail(status, result);
-    return advanceHold({ ...backup, status: { ...next, hold: { ...hold, stage: 'Held' } } }, observation, nowMs);
+    return advanceHold({ ...backup, status: { ...next, hold: { ...hold, stage: 'Held' } } }, site, nowMs);
   }
   if (hold.stage === 'Held') {
     if (transfer !== undefined && transfer.stage !== 'Sent') return status;
@@ -64,7 +59,7 @@ export function advanceHold(
   }
   if (hold.failedAt !== undefined) {
     const dueMs = Date.parse(hold.failedAt) + backoffMs((hold.failures ?? 1) - 1, FIRST_RETRY_MS, MAX_RETRY_MS);
-    return nowMs < dueMs || observation.siblings.some(usesClaim) ? status : { ...status, hold: runAgain(hold) };
+    return nowMs < dueMs ? status : { ...status, hold: runAgain(hold) };
   }
   if (result === undefined) return status;
   if (result === 'passed') return { ...status, hold: undefined };

@@ -9,9 +9,11 @@ import { findRepositoryObstacle } from '../../restic/queue.ts';
 import { needsLock, type Site, type WorldObservation } from './observation.ts';
 import { isServer, workloadOf } from './servers.ts';
 
-/** Between two attempts of a failing `after`, other backups may run. */
-export const usesClaim = ({ status }: ComputeNodeBackup): boolean =>
-  status?.transfer !== undefined || (status?.hold !== undefined && status.hold.failedAt === undefined);
+/** Its game's saving may be off, and some games then do not save when they stop. Nothing waits for an `after` that has failed. */
+export const holdsGame = ({ status }: ComputeNodeBackup): boolean =>
+  status?.hold !== undefined && !status.hold.failures;
+
+const usesClaim = (backup: ComputeNodeBackup): boolean => backup.status?.transfer !== undefined || holdsGame(backup);
 
 const isRestoring = (backup: ComputeNodeBackup): boolean => isHalfRestored(backup) && isRestoreOpen(backup);
 

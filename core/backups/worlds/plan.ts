@@ -21,7 +21,7 @@ import { truncateText } from '../../util/truncate.ts';
 import { advanceCopy, needsFinalizer } from './copy.ts';
 import { advanceHold, needsHookRun } from './hold.ts';
 import { needsLock, type Site, type WorldObservation } from './observation.ts';
-import { findTurnObstacle } from './obstacles.ts';
+import { findTurnObstacle, holdsGame } from './obstacles.ts';
 import { isServer } from './servers.ts';
 
 /** Each step is an activity type, so the names must not change. */
@@ -54,8 +54,8 @@ export function planWorldBackup(
   const having = (status: BackupStatus): Backup => ({ ...stored, status });
   const { site } = observation;
   let status = advanceCopy(having({ ...stored.status }), observation, options);
-  if (site) status = advanceHold(having(status), { ...observation, site }, options.nowMs);
-  const step = nextStep(having(status), site);
+  if (site) status = advanceHold(having(status), site, options.nowMs);
+  const step = nextStep(having(status), observation);
   const { phase, reason, message } = summarizeUpload(having(status), observation.repository);
   const summary = { phase, reason, message: shorten(message) };
   const restore = stored.spec.restore && (status.restore ?? { phase: 'Pending' as const, reason, message });
@@ -97,7 +97,7 @@ function listWorldConditions({ restore, hold }: BackupStatus): Condition[] {
 export const listServersToStop = ({ writers }: Site): Pod[] =>
   writers.filter((pod) => isServer(pod) && isActive(pod) && !isRestartRequested(pod));
 
-function nextStep(backup: Backup, site: Site | undefined): WorldStep | undefined {
+function nextStep(backup: Backup, { site, siblings }: WorldObservation): WorldStep | undefined {
   const { metadata, spec, status } = backup;
   const { transfer, hold } = status;
   const isUnderWay = isOpen(backup) || isRestoreOpen(backup);
@@ -107,7 +107,8 @@ function nextStep(backup: Backup, site: Site | undefined): WorldStep | undefined
   const isOwn = pod?.metadata.labels?.[BACKUP_LABEL] === metadata.name;
   if (site && needsHookRun(status, site)) return 'runWorldHook';
   if (pod && isOwn && taskIdOf(pod) !== transfer?.id) return isTerminating(pod) ? undefined : 'deleteWorldPod';
-  if (site && isUnderWay && spec.stop && listServersToStop(site).length > 0) return 'stopWorldServers';
+  const mayStop = isUnderWay && spec.stop && !siblings.some(holdsGame);
+  if (site && mayStop && listServersToStop(site).length > 0) return 'stopWorldServers';
   // The step itself ends this stage, because the pod exists before its Secret does.
   if (transfer?.stage === 'Creating') return hold?.stage === 'Before' ? undefined : 'createWorldPod';
   // Without its object, a half restored claim would have no lock.

@@ -28,7 +28,15 @@ function chooseMode(backup: ComputeNodeBackup, observation: StopObservation): Lo
   // `holdfast move` replaces the claim meanwhile.
   if (stop?.hold && hasSucceeded) return mode;
   const object = observation.findClaim(claim);
-  if (object === undefined || isTerminating(object) || isSuperseded(backup, observation)) return undefined;
+  if (object === undefined || isTerminating(object) || hasLaterStop(backup, observation)) return undefined;
+  const restored = findLaterRestore(backup, observation)?.spec.restore?.backup;
+  if (restored !== undefined) {
+    // A rollback that has failed still keeps the wrong revision out once a plain restore has undone or repeated it.
+    if (stop?.revisions === undefined || hasSucceeded) return undefined;
+    if (restored === metadata.name && mode !== 'except') return 'only';
+    if (restored !== restore?.backup || mode === 'only') return undefined;
+    if (mode === 'all') return 'except';
+  }
   if (isHalfRestored(backup)) return mode;
   if (mode === 'all' && hasSucceeded) return stop?.revisions && 'except';
   if (mode === 'all') return (atStop ?? stop?.revisions) && 'only';
@@ -45,17 +53,25 @@ function chooseMode(backup: ComputeNodeBackup, observation: StopObservation): Lo
   return hasNextServer ? undefined : mode;
 }
 
-/** A restore replaces whatever was on the claim. A later backup of a stop has what a failed one lacks, or the same lock. */
-function isSuperseded(backup: ComputeNodeBackup, { listBackups }: StopObservation): boolean {
-  const { metadata, spec, status } = backup;
+/** The last one, which has replaced whatever the lock was about. */
+function findLaterRestore(
+  { metadata, spec, status }: ComputeNodeBackup,
+  { listBackups }: StopObservation,
+): ComputeNodeBackup | undefined {
   const sinceMs = parseTimestampMs(status?.restore?.startedAt ?? metadata.creationTimestamp);
-  return listBackups(spec.claim ?? '').some((other) => {
-    if (other.metadata.uid === metadata.uid) return false;
-    if (parseTimestampMs(other.status?.restore?.completedAt) > sinceMs) return true;
-    const isOfStop = other.status?.snapshot?.world?.isAfterStop || (other.spec.atStop && lockOf(other) === 'only');
-    return spec.atStop !== undefined && isOfStop && compareAge(other, backup) > 0;
-  });
+  const endOf = (each: ComputeNodeBackup): number => parseTimestampMs(each.status?.restore?.completedAt);
+  return listBackups(spec.claim ?? '')
+    .filter((other) => other.metadata.uid !== metadata.uid && endOf(other) > sinceMs)
+    .sort((a, b) => endOf(b) - endOf(a))[0];
 }
+
+/** A later backup of a stop has what a failed one lacks, or the same lock. */
+const hasLaterStop = (backup: ComputeNodeBackup, { listBackups }: StopObservation): boolean =>
+  backup.spec.atStop !== undefined &&
+  listBackups(backup.spec.claim ?? '').some((other) => {
+    const isOfStop = other.status?.snapshot?.world?.isAfterStop || (other.spec.atStop && lockOf(other) === 'only');
+    return isOfStop && compareAge(other, backup) > 0;
+  });
 
 /** While no server has started, the claim still has what the failed backup was to copy. */
 function planRetry(backup: ComputeNodeBackup, { pods, listBackups, nowMs }: StopObservation): StopWrite[] {

@@ -17,25 +17,29 @@ export interface Expiry {
 
 const revisionOf = (backup: ComputeNodeBackup | undefined): string | undefined => backup?.spec.atStop?.server.revision;
 
+const worldOf = ({ status }: ComputeNodeBackup): string | undefined => status?.snapshot?.world?.uuid;
+
+/** `good` has the backups of one world, newest first. */
+function planWorld(good: ComputeNodeBackup[]): Omit<Expiry, 'failures'> {
+  const stops = good.filter(({ spec }) => spec.atStop?.when === 'After');
+  // An older version that starts on a converted world must not displace its own last good backup.
+  const isFollowed = (backup: ComputeNodeBackup, list: ComputeNodeBackup[]): boolean =>
+    list[0] !== backup && revisionOf(list[list.indexOf(backup) - 1]) === revisionOf(backup);
+  const old = stops.slice(KEPT_STOPS);
+  // An early backup is all that there is of a server whose last one has failed.
+  const early = good.filter((backup) => backup.spec.atStop?.when === 'Before' && isFollowed(backup, good));
+  return {
+    expired: [...early, ...old.filter((backup) => isFollowed(backup, stops))],
+    lastOfRevisions: old.filter((backup) => !isFollowed(backup, stops)),
+  };
+}
+
 export function planExpiry(backups: readonly ComputeNodeBackup[]): Expiry {
   const history = listAtStops(backups).filter((backup) => lockOf(backup) === undefined);
-  const good = history.filter(isGoodBackup);
-  const stops = good.filter(({ spec }) => spec.atStop?.when === 'After');
-  const old = stops.slice(KEPT_STOPS);
-  // An older version that starts on a converted world must not displace its own last good backup.
-  const lastOfRevisions = old.filter(
-    (backup, index) => revisionOf(backup) !== revisionOf(stops[KEPT_STOPS + index - 1]),
-  );
-  // An early backup is all that there is of a server whose last one has failed.
-  const early = good.filter(({ spec }, index) => {
-    const isOfPod = (each: ComputeNodeBackup): boolean =>
-      each.spec.atStop?.server.podUid === spec.atStop?.server.podUid ||
-      revisionOf(each) === spec.atStop?.server.revision;
-    return spec.atStop?.when === 'Before' && good.slice(0, index).some(isOfPod);
-  });
+  const plans = [...Map.groupBy(history.filter(isGoodBackup), worldOf).values()].map(planWorld);
   return {
     failures: history.filter(hasFailed).slice(KEPT_FAILURES),
-    expired: [...early, ...old.filter((backup) => !lastOfRevisions.includes(backup))],
-    lastOfRevisions,
+    expired: plans.flatMap(({ expired }) => expired),
+    lastOfRevisions: plans.flatMap(({ lastOfRevisions }) => lastOfRevisions),
   };
 }

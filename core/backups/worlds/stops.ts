@@ -10,11 +10,12 @@ import { awaitsBackup, isActive, isTerminal, isTerminating } from '../../pods/pr
 import { listLockedWorlds } from '../../pods/world-lock.ts';
 import { compareAge, isOpen, isSettled } from '../../restic/backup.ts';
 import { describeLock, type LockMode, lockOf } from '../../restic/claim-lock.ts';
-import { DONE, earlyBackupOf, hasWritten, planBackupKeys } from '../../restic/on-stop.ts';
+import { DONE, earlyBackupOf, hasWritten, planBackupKeys, REQUESTED } from '../../restic/on-stop.ts';
 import { backoffMs } from '../../util/backoff.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { shortHash } from '../../util/hash.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
+import { holdsGame } from './obstacles.ts';
 import { isServer, recordServer } from './servers.ts';
 
 /** Of one namespace. */
@@ -143,7 +144,9 @@ function planEarlyBackups(pod: Pod, observation: StopObservation): StopWrite[] {
     (each) => each.spec.stop && lockOf(each) === 'only' && claims.includes(each.spec.claim ?? ''),
   );
   const problem = lock ? describeLock(lock).message : claims.length === 0 ? describeNoClaim(pod) : undefined;
-  if (problem === undefined && stored === DONE) return [];
+  const isHeld = claims.some((claim) => observation.listBackups(claim).some(holdsGame));
+  if (problem === undefined && (isHeld || stored === DONE))
+    return isHeld && stored === DONE ? [{ kind: 'annotate', pod, result: REQUESTED }] : [];
   const plans = problem ? [{ result: problem }] : claims.map((claim) => planEarlyBackup(pod, claim, observation));
   const results = plans.map(({ result }) => result);
   const result = results.every((each) => each === DONE) ? DONE : results.find((each) => each && each !== DONE);
