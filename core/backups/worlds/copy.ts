@@ -169,7 +169,7 @@ function follow(
   options: BackupPlanOptions,
 ): BackupStatus {
   const { site } = observation;
-  const { spec, status } = backup;
+  const { status } = backup;
   const task = site.restic && taskIdOf(site.restic.pod) === transfer.id ? outcomeOf(site.restic, options) : undefined;
   if (task === undefined && transfer.stage === 'Creating') return prepare(backup, transfer, observation, options);
   if (transfer.stage !== 'Sent' && !keepsConsistency(backup, site))

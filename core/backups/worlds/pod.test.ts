@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { offsite } from '../../../test/support/fixtures/backup-schedules.ts';
-import { snapshotId } from '../../../test/support/fixtures/repository-listings.ts';
 import { aClaim, aServer, listedWorld, worldBackup, worldSpec } from '../../../test/support/fixtures/claim-backups.ts';
+import { snapshotId } from '../../../test/support/fixtures/repository-listings.ts';
 import type { Backup } from '../../restic/backup.ts';
 import { toCompletedStatus } from '../../restic/listed.ts';
 import { describeWorldPod, type WorldPodInput } from './pod.ts';

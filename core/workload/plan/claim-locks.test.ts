@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { LOCK_LABEL } from '../../../crds/api.ts';
+import { aServer, worldBackup, worldSpec } from '../../../test/support/fixtures/claim-backups.ts';
 import { revision } from '../../../test/support/fixtures/pods.ts';
 import {
   aStatefulPod,
@@ -8,7 +9,6 @@ import {
   statefulSetPlan,
   updating,
 } from '../../../test/support/fixtures/stateful-sets.ts';
-import { aServer, worldBackup, worldSpec } from '../../../test/support/fixtures/claim-backups.ts';
 import { DONE, EARLY_BACKUP_ANNOTATION, REQUESTED } from '../../restic/on-stop.ts';
 
 const revisions = [revision('r1', 1), revision('r2', 2)].map((each) => ({

@@ -1,7 +1,9 @@
 /** The workload of the world: Holdfast's planner for a GameStatefulSet, or a Deployment with the leader's part of its guard. */
+
 import { isRestartRequested } from '../../../core/admission/requests.ts';
 import { awaitsBackup, isActive, isTerminal, isTerminating, revisionNameOf } from '../../../core/pods/predicates.ts';
 import { hasWorldLock } from '../../../core/pods/world-lock.ts';
+import { lockOf, refuses } from '../../../core/restic/claim-lock.ts';
 import { findBackupHold, planBackupKeys } from '../../../core/restic/on-stop.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -48,7 +50,12 @@ export class Owner {
   }
 
   #stop(pod: Pod) {
-    const isUpdate = revisionNameOf(pod) !== this.revision && findBackupHold(pod, this.#repository) === undefined;
+    // The rule of `findLockBlocker`.
+    const isLocked =
+      this.kind === 'GameStatefulSet' &&
+      this.#cluster.listLocks().some((each) => lockOf(each) !== 'all' && refuses(each, this.revision));
+    const isUpdate =
+      revisionNameOf(pod) !== this.revision && !isLocked && findBackupHold(pod, this.#repository) === undefined;
     const hasPlayers = this.hasPlayers && this.#cluster.games.has(pod.metadata.uid!);
     if (!hasPlayers && (isUpdate || isRestartRequested(pod) || this.replicas === 0))
       this.#cluster.api.delete(pods, pod.metadata);

@@ -24,8 +24,7 @@ const expectNoViolation = ({ violations, trace }: World, title: string) =>
 
 afterAll(() => void (HAS_CHOSEN_SEEDS && process.stdout.write(`${excuses.describeCounts()}\n`)));
 
-test('the manual states each excuse, apart from that of a lost node', () =>
-  expect(excuses.listUndocumented().filter((name) => name !== 'lostServer')).toEqual([]));
+test('the manual states each excuse', () => expect(excuses.listUndocumented()).toEqual([]));
 
 test.for(Object.entries(SCRIPTS))(
   'the promises hold whatever interrupts %s',
