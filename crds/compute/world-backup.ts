@@ -13,6 +13,7 @@ export const serverSchema = z.object({
   workload: z.string().max(320).describe('The kind and name of its workload, such as `Deployment/minecraft`.'),
   pod: name.optional().describe('Name of the pod. Absent if the workload had none.'),
   podUid: name.optional().describe('Its UID.'),
+  node: name.optional().describe('Its node.'),
   revision: name.optional().describe('Name of its ControllerRevision or ReplicaSet.'),
   image: z.string().max(1024).optional().describe('The image that wrote to the claim, with its digest if known.'),
   runAsUser: id.describe('The user as which the files are read and restored.'),
@@ -26,7 +27,7 @@ export const worldSchema = z.object({
   name: dnsName.describe('Its name.'),
   uuid: name.describe('Identifies the world: the UID of its first claim.'),
   clusterUid: name.optional().describe('UID of the `kube-system` namespace of the cluster that took the backup.'),
-  size: z.string().max(64).describe('Size of the claim, as a quantity.'),
+  size: z.string().max(64).describe('The size that the claim requests, as a quantity.'),
   storageClassName: name.optional().describe('Its StorageClass.'),
   accessModes: z.array(name).max(4).describe('Its access modes.'),
   labels: z

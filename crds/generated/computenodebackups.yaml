@@ -369,6 +369,10 @@ spec:
                           description: Its UID.
                           type: string
                           maxLength: 253
+                        node:
+                          description: Its node.
+                          type: string
+                          maxLength: 253
                         revision:
                           description: Name of its ControllerRevision or ReplicaSet.
                           type: string
@@ -700,7 +704,7 @@ spec:
                         size:
                           type: string
                           maxLength: 64
-                          description: Size of the claim, as a quantity.
+                          description: The size that the claim requests, as a quantity.
                         storageClassName:
                           description: Its StorageClass.
                           type: string
@@ -736,6 +740,10 @@ spec:
                               maxLength: 253
                             podUid:
                               description: Its UID.
+                              type: string
+                              maxLength: 253
+                            node:
+                              description: Its node.
                               type: string
                               maxLength: 253
                             revision:
@@ -852,6 +860,10 @@ spec:
                       maxLength: 253
                     podUid:
                       description: Its UID.
+                      type: string
+                      maxLength: 253
+                    node:
+                      description: Its node.
                       type: string
                       maxLength: 253
                     revision:

@@ -170,6 +170,8 @@ export const BACKUP_RULES: PolicyRule[] = [
   ),
   // For stops and schedules, for locks and finalizers, and for the snapshots that a repository gains and loses.
   rule(COMPUTE_GROUP, [COMPUTE_NODE_BACKUP.plural], ['create', 'patch', 'delete']),
+  // A namespace that is being deleted takes no backup, and must not wait for one.
+  rule('', ['namespaces'], ['get']),
   // A restic pod gets its task and the repository's credentials in a Secret that it owns.
   rule('', ['secrets'], ['create']),
   ...AGENT_ACCOUNT_RULES,

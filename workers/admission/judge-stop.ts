@@ -1,6 +1,7 @@
 /** Answers the review of one protected pod: retires it, asks for its players, and starts its pre-delete hook. */
 
 import type { GuardReader } from '../../activities/guards/read.ts';
+import { isNamespaceTerminating } from '../../activities/namespaces.ts';
 import { countPlayers, labelIfOccupied, tryLabel } from '../../activities/players/count.ts';
 import type { Ports } from '../../activities/ports.ts';
 import {
@@ -39,7 +40,7 @@ import type { Clocks } from '../../kubernetes/clocks.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
-import { hookRuns, hookTemplates, leases, namespaces, pods } from '../../kubernetes/resource-types.ts';
+import { hookRuns, hookTemplates, leases, pods } from '../../kubernetes/resource-types.ts';
 import type { AdmissionConfig } from './config.ts';
 import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
@@ -280,20 +281,6 @@ async function readHooks(ports: PodRemovalPorts, { pod, workload, nowMs }: Stop,
 async function isWithoutTemporal({ client, ownNamespace }: PodRemovalPorts, signal: AbortSignal): Promise<boolean> {
   const lease = await findObject(client, leases, { namespace: ownNamespace, name: LEASE_NAME }, { signal });
   return lease?.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true';
-}
-
-/** Covers a namespace controller with a nonstandard user name. That is rare, so a failed read must not fail open. */
-export async function isNamespaceTerminating(
-  ports: PodRemovalPorts,
-  name: string,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    return isTerminating(await ports.client.get(namespaces, { name }, { signal }));
-  } catch (error) {
-    ports.log.warn({ namespace: name, problem: formatErrorLine(error) }, 'failed to read a namespace');
-    return false;
-  }
 }
 
 async function replaceRun(

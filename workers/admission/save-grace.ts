@@ -2,6 +2,8 @@
  * Gives a guarded world its time to save. Neither a pod's period nor that of a request can be raised, so once the stop has
  * its permit, the admission server sends the request again with the longer period.
  */
+
+import { isNamespaceTerminating } from '../../activities/namespaces.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { nativeOwnerOf } from '../../core/guards/select.ts';
 import { findGuardedGrace } from '../../core/pods/grace-period.ts';
@@ -11,7 +13,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { evict } from '../../kubernetes/eviction.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { isNamespaceTerminating, type PodRemovalPorts } from './judge-stop.ts';
+import type { PodRemovalPorts } from './judge-stop.ts';
 import { type AdmissionResponse, ALLOWED } from './plugin.ts';
 
 export interface LongerStop {

@@ -1,4 +1,5 @@
 /** Creates the restic pod of a claim, as its server's user and where its volume is. */
+
 import { type Creator, draftPods } from '../../../core/admission/start-wait.ts';
 import type { Site, WorldObservation } from '../../../core/backups/worlds/observation.ts';
 import { describeWorldPod } from '../../../core/backups/worlds/pod.ts';
@@ -8,6 +9,7 @@ import { isNodeReady } from '../../../core/pods/predicates.ts';
 import { type Backup, compareAge, isOpen } from '../../../core/restic/backup.ts';
 import { type ResticPodInput, renderResticPod } from '../../../core/restic/pod.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
 import type { PodSpec } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
@@ -49,12 +51,20 @@ export async function describePod(
   if (claim === undefined || repository === undefined) return undefined;
   const pod = writers.find(isServer) ?? writers[0];
   const origin = source?.backup?.status?.snapshot?.world;
-  const node = await findNode(ports, site);
   const { server: known } = backup.status;
+  const last = siblings.toSorted(compareAge).findLast(({ status }) => status?.server)?.status?.server;
+  const node = await findNode(ports, site, (known ?? last)?.node);
   const template = pod || (known && node) ? undefined : await findTemplate(ports, backup, origin?.name);
-  const earlier = origin?.server ?? siblings.toSorted(compareAge).findLast(({ status }) => status?.server)?.status?.server;
+  const earlier = origin?.server ?? last;
   // A template that names no user leaves that to its image or its cluster. Which server has run last is not known.
-  const guess = earlier && { ...earlier, pod: undefined, podUid: undefined, revision: undefined, image: undefined };
+  const guess = earlier && {
+    ...earlier,
+    pod: undefined,
+    podUid: undefined,
+    node,
+    revision: undefined,
+    image: undefined,
+  };
   const server = known ?? (template?.server.runAsUser ? template.server : (guess ?? template?.server));
   const spec = pod?.spec ?? template?.spec;
   return describeWorldPod({
@@ -65,21 +75,27 @@ export async function describePod(
     writers,
     server,
     spec,
-    node,
+    node: node ?? spec?.nodeName,
     image,
     clusterUid: local.uid,
   });
 }
 
-/** A volume that is neither local nor in use is left to the scheduler. */
-async function findNode({ client, stores }: BackupPorts, { claim, writers }: Site): Promise<string | undefined> {
+/** A volume that is neither local nor in use is left to the scheduler. `last` is the node of the claim's last server. */
+async function findNode(
+  { client, stores }: BackupPorts,
+  { claim, writers }: Site,
+  last?: string,
+): Promise<string | undefined> {
   const name = claim?.spec?.volumeName;
   const volume = name ? await findObject(client, persistentVolumes, { name }).catch(unlessForbidden) : undefined;
-  return stores.nodes
+  const node = stores.nodes
     .list()
     .filter(isNodeReady)
-    .find((node) => writers.some(({ spec }) => spec.nodeName === node.metadata.name) || isLocalTo(volume, node))
-    ?.metadata.name;
+    .find((each) => writers.some(({ spec }) => spec.nodeName === each.metadata.name) || isLocalTo(volume, each));
+  // Every node has this path, and only one has the world there.
+  const { hostPath, nodeAffinity } = fieldsOf(volume?.spec);
+  return node?.metadata.name ?? (hostPath && !nodeAffinity ? last : undefined);
 }
 
 /** An installation for a list of namespaces may not read volumes. */

@@ -13,6 +13,7 @@ import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
 import { findSkipReason, isSameVersion, previousAfter, type StableHistory } from '../../../core/rollout/skip-steps.ts';
 import { stepsOf } from '../../../core/rollout/steps-hash.ts';
 import { isSuspended } from '../../../core/suspension.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { SUSPEND_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { exemptClaims } from '../claims/describe.ts';
@@ -207,4 +208,18 @@ function listInPlaceChanges(
 function formatImageChange({ spec }: PodTemplateSpec, name: string, image: string): string {
   const before = findContainer(spec, name)?.image ?? 'none';
   return `the image of ${name} (${before} → ${image})`;
+}
+
+/** Why new pods would still get the stable revision after a rollback to `target`. */
+export function findDelay(history: History, target: string): string | undefined {
+  const { workload, stable } = history;
+  const { updateStrategy } = workload.spec;
+  if (stable === undefined || target === stable.name) return undefined;
+  if (updateStrategy?.paused === true) return `${pausedPathOf(workload)} is true`;
+  const { partition = fieldsOf(fieldsOf(updateStrategy).rollingUpdate).partition } = fieldsOf(updateStrategy);
+  if (Number.parseInt(String(partition), 10) > 0) return 'spec.updateStrategy has a partition';
+  const isRollback = findSkipReason(updateStrategy?.canary ?? {}, toStableHistory(history), target) === 'rollback';
+  return isRollback || stepsOf(workload.spec).length === 0
+    ? undefined
+    : 'that revision would go through the canary steps: raise spec.updateStrategy.canary.rollbackWindow.revisions';
 }

@@ -51,7 +51,9 @@ test.each([
   ['a world without a server', '1 2', '', '1', '0'],
   ['the old version runs on converted data', '1 2', '1', '1', '0'],
   ['and has been backed up there', '1 2 1', '1', '1', '0'],
-  ['only a failed backup shows the newer revision', '1 2:failed 1', '3', '1', '0'],
+  ['only a failed backup shows the newer revision', '1 2:failed 1', '1', '1', '0'],
+  ['a revision that was reverted before the last update', '1 2 1', '3', '1', '2'],
+  ['and is the last update again', '1 2 1', '2', '1', '0'],
   ['a restore has removed what the newer revision wrote', '1 2:restores:0 1', '3', '1', '2'],
   ['an older revision in between converts nothing', '1 0 1', '2', '1', '2'],
   ['the undoing of a rollback', '1 2:restores:0', '1', '2', '1'],
@@ -82,6 +84,7 @@ test.each([
   ['while helm rollback waits for players', '0 1', '2', '1', '1'],
   ['after helm rollback', '0 1 2', '1', '1', '1'],
   ['after a rollback with worlds and another upgrade', '1 2:restores:0 1', '3', '3', '1'],
+  ['after a revert and another upgrade', '1 2 1', '3', '3', '1'],
   ['with one revision', '1', '1', '1', undefined],
 ])("a chart's target %s", (_, history, present, current, expected) => {
   const worlds = [toWorld(history, present)];

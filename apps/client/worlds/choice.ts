@@ -13,6 +13,8 @@ export interface World {
   backups: ComputeNodeBackup[];
   /** The revisions that have been given the world since, as by a pod. */
   present: string[];
+  /** The pods of other workloads that write to the claim. */
+  neighbors?: string[];
 }
 
 export interface Revision {
@@ -67,24 +69,32 @@ export interface Choice {
   backup?: ComputeNodeBackup;
   /** A later backup of the target, which had started on what a newer revision wrote. */
   passedOver?: ComputeNodeBackup;
+  /** A newer revision that had run before the chosen backup. */
+  reverted?: string;
 }
 
 /** Undefined if the world can stay as it is. */
 export function chooseBackup(world: World, target: string, { isSame, isNewer }: Versions): Choice | undefined {
   const { byBackup, now } = traceWriters(world);
-  const isConverted = (writers: string[] = []): boolean => writers.some((each) => isNewer(each, target));
+  const newer = (writers: string[]): string[] => writers.filter((each) => isNewer(each, target));
+  const since = newer(now.slice(now.findLastIndex((each) => isSame(each, target)) + 1));
+  // A revision that was reverted before the last update is not the one that this rollback undoes.
+  const left = since.length > 0 ? since : newer(now);
+  const isConverted = (writers: string[] = []): boolean =>
+    writers.some((each) => left.some((other) => isSame(each, other)));
   const stops = world.backups.filter(
     (each) => isGoodBackup(each) && each.status?.snapshot?.world?.isAfterStop && isSame(revisionOf(each) ?? '', target),
   );
   const backup = stops.findLast(({ metadata }) => !isConverted(byBackup.get(metadata.name)));
   if (!isConverted(now) && (backup === undefined || isSame(now.at(-1) ?? '', target))) return undefined;
-  return { backup, passedOver: backup === stops.at(-1) ? undefined : stops.at(-1) };
+  const [reverted] = newer(byBackup.get(backup?.metadata.name ?? '') ?? []);
+  return { backup, passedOver: backup === stops.at(-1) ? undefined : stops.at(-1), reverted };
 }
 
 /** For a chart, whose template has `current`. That is the target itself if `helm rollback` has come first. */
 export function findEarlierRevision(worlds: readonly World[], current: string, versions: Versions): string | undefined {
-  const writers = worlds.flatMap((world) => traceWriters(world).now);
-  if (writers.some((each) => versions.isNewer(each, current))) return current;
-  const others = writers.filter((each) => !versions.isSame(each, current));
+  const histories = worlds.map((world) => traceWriters(world).now);
+  const others = histories.flatMap((writers) => writers.findLast((each) => !versions.isSame(each, current)) ?? []);
+  if (others.some((each) => versions.isNewer(each, current))) return current;
   return others.findLast((each) => !others.some((other) => versions.isNewer(other, each)));
 }

@@ -1,14 +1,13 @@
 /** Reads the worlds of a game workload or a guarded one, with their backups and its revisions. */
 import { worldIdOf } from '../../../core/backups/worlds/observation.ts';
-import { workloadOf } from '../../../core/backups/worlds/servers.ts';
-import { revisionNameOf } from '../../../core/pods/predicates.ts';
+import { listWriters, workloadOf } from '../../../core/backups/worlds/servers.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
 import { findNewReplicaSet, withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { selects } from '../../../core/guards/select.ts';
 import { heldOrdinalsOf } from '../../../core/pods/held-ordinals.ts';
 import { ordinalPodName } from '../../../core/pods/ordinals.ts';
-import { awaitsBackup, isActive } from '../../../core/pods/predicates.ts';
+import { awaitsBackup, isActive, revisionNameOf } from '../../../core/pods/predicates.ts';
 import { readWorldRecord } from '../../../core/pods/world-record.ts';
 import { listWorlds, listWorldsFor, type World as Volume, worldsOf } from '../../../core/pods/worlds.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
@@ -28,7 +27,7 @@ import {
   statefulSets,
 } from '../../../kubernetes/resource-types.ts';
 import { listBackups } from '../compute-node/read.ts';
-import { type Revision, timeOf, type World } from './choice.ts';
+import { type Revision, serverOf, timeOf, type World } from './choice.ts';
 
 export type Guarded = (Deployment | StatefulSet) & { kind: string };
 
@@ -55,7 +54,10 @@ export async function readWorlds(client: KubernetesClient, workload: GameWorkloa
   const byClaim = Map.groupBy(backups, ({ spec }) => spec.claim);
   return claims.items.flatMap((object) => {
     const { name: claim } = object.metadata;
-    const own = (byClaim.get(claim) ?? []).filter((each) => isOfWorld(each, object));
+    // Another workload's revisions are no versions of this one.
+    const isOwn = (each: ComputeNodeBackup): boolean =>
+      each.spec.restore !== undefined || (serverOf(each)?.workload ?? id) === id;
+    const own = (byClaim.get(claim) ?? []).filter((each) => isOfWorld(each, object) && isOwn(each));
     const hasStopped = own.some(({ status }) => {
       const { isAfterStop, server } = status?.snapshot?.world ?? {};
       return isAfterStop && server?.workload === id;
@@ -66,7 +68,8 @@ export async function readWorlds(client: KubernetesClient, workload: GameWorkloa
       running.length > 0
         ? running.flatMap((pod) => revisionNameOf(pod) ?? [])
         : record.flatMap(([place, { revision }]) => (claimsAt(place).includes(claim) ? revision : []));
-    return { claim, backups: own.sort((a, b) => timeOf(a) - timeOf(b)), present };
+    const neighbors = listWriters(all.items, claim).flatMap((pod) => (workloadOf(pod) === id ? [] : pod.metadata.name));
+    return { claim, backups: own.sort((a, b) => timeOf(a) - timeOf(b)), present, neighbors };
   });
 }
 

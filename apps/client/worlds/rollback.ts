@@ -2,10 +2,11 @@
  * Returns a version and its worlds together. Every world is locked before the workload changes, so the old version never
  * starts on what the new one has written. The restores are the only record, and a second run continues from them.
  */
+
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import { describeWorld, listWorlds } from '../../../core/pods/worlds.ts';
 import { compareAge, isRestoreOpen } from '../../../core/restic/backup.ts';
-import { lockOf } from '../../../core/restic/claim-lock.ts';
+import { lockedRevisionsOf, lockOf } from '../../../core/restic/claim-lock.ts';
 import { formatAge } from '../../../core/util/age.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
@@ -19,7 +20,7 @@ import { OperationError } from '../errors.ts';
 import { helmReleaseOf } from '../plan/helm-release.ts';
 import { findEntry, readLiveHistory } from '../revisions/history.ts';
 import { rollBack } from '../revisions/rollback.ts';
-import { chooseRollbackTarget } from '../revisions/rollback-choice.ts';
+import { chooseRollbackTarget, findDelay } from '../revisions/rollback-choice.ts';
 import { warnAboutGitOps } from '../workload/gitops.ts';
 import type { WorkloadKey } from '../workload/view.ts';
 import {
@@ -67,6 +68,8 @@ interface Subject {
   current: string | undefined;
   /** The revision that a new pod may get instead. */
   stable?: string;
+  /** Why it would. */
+  delay?: string;
 }
 
 const targetOf = (restore: ComputeNodeBackup | undefined): string | undefined =>
@@ -76,7 +79,11 @@ const targetOf = (restore: ComputeNodeBackup | undefined): string | undefined =>
 function findRepeatedTarget(worlds: World[], current: string | undefined, versions: Versions): string | undefined {
   const restores = worlds.flatMap(({ backups }) => backups.filter(targetOf)).sort(compareAge);
   const last = targetOf(restores.at(-1));
-  return targetOf(restores.findLast(lockOf)) ?? (last && versions.isSame(last, current ?? '') ? last : undefined);
+  // A claim without a server keeps its lock, which must not decide a later version's rollback.
+  const isUnfinished = (each: ComputeNodeBackup): boolean =>
+    lockOf(each) !== undefined &&
+    [targetOf(each) ?? '', ...lockedRevisionsOf(each)].some((name) => versions.isSame(name, current ?? ''));
+  return targetOf(restores.findLast(isUnfinished)) ?? (last && versions.isSame(last, current ?? '') ? last : undefined);
 }
 
 async function readGame(client: KubernetesClient, key: WorkloadKey, wanted: string | undefined): Promise<Subject> {
@@ -93,7 +100,16 @@ async function readGame(client: KubernetesClient, key: WorkloadKey, wanted: stri
     if (!(error instanceof OperationError && error.reason === 'AlreadyRollingBack' && current)) throw error;
     target = current;
   }
-  return { workload, repository: workload.spec.backupOnStop, worlds, versions, target, current, stable };
+  return {
+    workload,
+    repository: workload.spec.backupOnStop,
+    worlds,
+    versions,
+    target,
+    current,
+    stable,
+    delay: findDelay(history, target),
+  };
 }
 
 async function readGuard(client: KubernetesClient, key: WorldsKey, wanted: string | undefined): Promise<Subject> {
@@ -134,6 +150,8 @@ export async function planWorldsRollback(
   const { restores, warnings } = await planRestores(client, subject, reason);
   if (restores.length === 0 && isReturned)
     throw new OperationError('AlreadyRollingBack', `${name} and its worlds are already at revision ${target}`);
+  if (restores.length > 0 && subject.delay)
+    throw new UserFacingError(`Nothing was changed. The restored worlds would stay down, because ${subject.delay}`);
   const rollback = changesTemplate ? await rollBack(client, game, { toRevision: target, dryRun: true }) : undefined;
   for (const { restore } of restores)
     if (!restore.metadata.uid) await client.create(computeNodeBackups, restore, { dryRun: true });
@@ -183,12 +201,22 @@ async function planRestores(
         `computenodebackup/${last.metadata.name} is restoring the claim ${claim}: wait until it has ended`,
       );
     const choice = chooseBackup(world, target, versions);
-    const { backup, passedOver } = choice ?? {};
+    const { backup, passedOver, reverted } = choice ?? {};
+    if (choice && world.neighbors?.length)
+      throw new UserFacingError(
+        `Nothing was changed. Pod ${world.neighbors.join(', ')} also writes to the claim ${claim}, and its files would go back too. Stop it first, or roll back without worlds`,
+      );
     if (choice && backup === undefined) missing.push(claim);
     if (backup === undefined) continue;
     if (passedOver)
       warnings.push(
         `the later backup ${passedOver.metadata.name} is not used, because a newer revision had run before it`,
+      );
+    if (reverted)
+      warnings.push(
+        printable(
+          `revision ${reverted} had run before ${backup.metadata.name}. If it has converted the world, restore an earlier backup`,
+        ),
       );
     const spec = {
       claim,

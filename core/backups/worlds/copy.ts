@@ -145,7 +145,7 @@ function noteServer({ spec, status }: Backup, { writers }: Site): BackupStatus {
 
 function findObstacle(backup: Backup, observation: Observed): Cause | undefined {
   const turn = findTurnObstacle(backup, observation);
-  if (turn !== undefined && !isWaitingForTurn(turn)) return turn;
+  if (turn !== undefined && (!isWaitingForTurn(turn) || turn.reason === 'WaitingForMaintenance')) return turn;
   return (backup.spec.stop && findWriterWait(observation.site)) ?? turn;
 }
 

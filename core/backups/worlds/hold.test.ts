@@ -40,6 +40,7 @@ describe.each([
       listBackups: () => backups,
       findClaim: aClaim,
       isNodeReady: () => true,
+      isNodeDrained: () => false,
       nowMs: 0,
     };
     expect(planStop(SERVER, observation)).toEqual(waits ? [{ kind: 'annotate', pod: SERVER, result: REQUESTED }] : []);

@@ -97,7 +97,7 @@ function listWorldConditions({ restore, hold }: BackupStatus): Condition[] {
 export const listServersToStop = ({ writers }: Site): Pod[] =>
   writers.filter((pod) => isServer(pod) && isActive(pod) && !isRestartRequested(pod));
 
-function nextStep(backup: Backup, { site, siblings }: WorldObservation): WorldStep | undefined {
+function nextStep(backup: Backup, { site, siblings, repository }: WorldObservation): WorldStep | undefined {
   const { metadata, spec, status } = backup;
   const { transfer, hold } = status;
   const isUnderWay = isOpen(backup) || isRestoreOpen(backup);
@@ -107,7 +107,8 @@ function nextStep(backup: Backup, { site, siblings }: WorldObservation): WorldSt
   const isOwn = pod?.metadata.labels?.[BACKUP_LABEL] === metadata.name;
   if (site && needsHookRun(status, site)) return 'runWorldHook';
   if (pod && isOwn && taskIdOf(pod) !== transfer?.id) return isTerminating(pod) ? undefined : 'deleteWorldPod';
-  const mayStop = isUnderWay && spec.stop && !siblings.some(holdsGame);
+  // The world would be down for as long as the maintenance takes.
+  const mayStop = isUnderWay && spec.stop && !siblings.some(holdsGame) && !repository.object?.status?.task?.isExclusive;
   if (site && mayStop && listServersToStop(site).length > 0) return 'stopWorldServers';
   // The step itself ends this stage, because the pod exists before its Secret does.
   if (transfer?.stage === 'Creating') return hold?.stage === 'Before' ? undefined : 'createWorldPod';

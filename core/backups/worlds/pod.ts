@@ -80,7 +80,7 @@ function describeTask({ backup, repository, claim, siblings, writers, server, cl
         ...identity,
         namespace: metadata.namespace ?? '',
         clusterUid,
-        size: String(claim.status?.capacity?.storage ?? resources?.requests?.storage ?? ''),
+        size: String(resources?.requests?.storage ?? claim.status?.capacity?.storage ?? ''),
         storageClassName,
         accessModes,
         labels: Object.fromEntries(Object.entries(claim.metadata.labels ?? {}).slice(0, MAX_CLAIM_LABELS)),

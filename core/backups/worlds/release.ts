@@ -22,7 +22,9 @@ function chooseMode(backup: ComputeNodeBackup, observation: StopObservation): Lo
   const mode = lockOf(backup);
   if (mode === 'all' && !isSettled(backup)) {
     const isLate = observation.nowMs - parseTimestampMs(metadata.creationTimestamp) > MAX_WAIT_MS;
-    return atStop && isLate && status.phase !== 'Copying' ? 'only' : mode;
+    // After a drain the node may be deleted, and with it the only copy of the last save.
+    const mayGiveUp = atStop && status.phase !== 'Copying' && !observation.isNodeDrained(atStop.server.node ?? '');
+    return mayGiveUp && isLate ? 'only' : mode;
   }
   const hasSucceeded = restore ? status.restore?.phase === 'Completed' : status.snapshot !== undefined;
   // `holdfast move` replaces the claim meanwhile.

@@ -82,6 +82,7 @@ export function recordServer(pod: Pod, claim: string): RecordedServer {
     workload: workloadOf(pod),
     pod: pod.metadata.name,
     podUid: pod.metadata.uid,
+    node: pod.spec.nodeName,
     revision: revisionNameOf(pod),
     image: digest === undefined || image?.includes('@') ? image : `${image}@${digest}`,
     ...readUser(pod, claim),

@@ -27,6 +27,8 @@ export interface StopObservation {
   listBackups(claim: string): readonly ComputeNodeBackup[];
   findClaim(name: string): PersistentVolumeClaim | undefined;
   isNodeReady(name: string): boolean;
+  /** And ready. */
+  isNodeDrained(name: string): boolean;
   nowMs: number;
 }
 

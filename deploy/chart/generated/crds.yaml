@@ -11253,6 +11253,10 @@ spec:
                           description: Its UID.
                           type: string
                           maxLength: 253
+                        node:
+                          description: Its node.
+                          type: string
+                          maxLength: 253
                         revision:
                           description: Name of its ControllerRevision or ReplicaSet.
                           type: string
@@ -11584,7 +11588,7 @@ spec:
                         size:
                           type: string
                           maxLength: 64
-                          description: Size of the claim, as a quantity.
+                          description: The size that the claim requests, as a quantity.
                         storageClassName:
                           description: Its StorageClass.
                           type: string
@@ -11620,6 +11624,10 @@ spec:
                               maxLength: 253
                             podUid:
                               description: Its UID.
+                              type: string
+                              maxLength: 253
+                            node:
+                              description: Its node.
                               type: string
                               maxLength: 253
                             revision:
@@ -11736,6 +11744,10 @@ spec:
                       maxLength: 253
                     podUid:
                       description: Its UID.
+                      type: string
+                      maxLength: 253
+                    node:
+                      description: Its node.
                       type: string
                       maxLength: 253
                     revision:

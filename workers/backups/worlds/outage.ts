@@ -15,6 +15,8 @@ const isAwaited = (backup: ComputeNodeBackup): boolean =>
   backup.spec.claim !== undefined &&
   !isSettled(backup) &&
   (backup.spec.atStop?.when === 'After' ||
+    // It may have asked its server to stop.
+    (backup.spec.stop && backup.status?.conditions) !== undefined ||
     backup.status?.startedAt !== undefined ||
     backup.status?.restore?.startedAt !== undefined);
 

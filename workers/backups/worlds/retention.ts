@@ -1,7 +1,9 @@
 /** The leader asks a repository to forget the backups that core/backups/worlds/retention.ts lets expire. */
+
 import { planExpiry } from '../../../core/backups/worlds/retention.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
 import { isActive } from '../../../core/pods/predicates.ts';
+import { isSettled } from '../../../core/restic/backup.ts';
 import { FORGET_ANNOTATION } from '../../../core/restic/listed.ts';
 import { earlyBackupOf } from '../../../core/restic/on-stop.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -43,7 +45,7 @@ export function expireStopBackups(ports: StopPorts): () => void {
         for (const { metadata } of failures)
           await remove(client, computeNodeBackups, metadata, { uid: metadata.uid, signal });
         // A stop would have to wait for the repository.
-        if (earlyBackupOf(pod) !== undefined || observation.locks.length > 0) continue;
+        if (earlyBackupOf(pod) !== undefined || observation.locks.some((lock) => !isSettled(lock))) continue;
         for (const backup of lastOfRevisions) if (!(await hasRevision(backup))) expired.push(backup);
         for (const { metadata, status } of expired) {
           const annotations = { [FORGET_ANNOTATION]: status?.snapshot?.id };

@@ -1,6 +1,9 @@
 /** The leader carries out core/backups/worlds/stops.ts and release.ts. It needs no Temporal, so no world stays locked without it. */
+
 import { listBackupsOfClaim, listLocks } from '../../../activities/backups/indexes.ts';
 import type { BackupPorts } from '../../../activities/backups/ports.ts';
+import { isNamespaceTerminating } from '../../../activities/namespaces.ts';
+import { isDraining } from '../../../core/admission/drains.ts';
 import { planLock } from '../../../core/backups/worlds/release.ts';
 import {
   buildReleasePatch,
@@ -18,7 +21,7 @@ import { isApiError } from '../../../kubernetes/errors.ts';
 import { recordWarning } from '../../../kubernetes/event-recorder.ts';
 import { ensure, remove, whenCached } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { computeNodeBackups, namespaces, pods } from '../../../kubernetes/resource-types.ts';
+import { computeNodeBackups, pods } from '../../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import { wakeRefused } from '../../guards/worlds.ts';
 import { type Key, startLoop } from '../../reconcile-loop.ts';
@@ -87,13 +90,13 @@ export async function reconcileStops(
 
 /** The claims of such a namespace are deleted only after its pods, and it accepts no backup meanwhile. */
 async function planDeletedNamespace(
-  { client }: StopPorts,
+  ports: StopPorts,
   servers: readonly Pod[],
   signal: AbortSignal,
 ): Promise<StopWrite[]> {
   const ending = servers.filter((pod) => awaitsBackup(pod) && isTerminating(pod));
   const name = ending[0]?.metadata.namespace;
-  const isDeleted = name !== undefined && isTerminating(await client.get(namespaces, { name }, { signal }));
+  const isDeleted = name !== undefined && (await isNamespaceTerminating(ports, name, signal));
   return isDeleted ? ending.map((pod) => ({ kind: 'release', pod })) : [];
 }
 
@@ -108,6 +111,8 @@ export function observeStops(ports: StopPorts, namespace: string | undefined): S
     listBackups: (name) => listBackupsOfClaim(ports, { namespace, name }),
     findClaim: (name) => stores.persistentVolumeClaims.get({ namespace, name }),
     isNodeReady: (name) => [stores.nodes.get({ name }) ?? []].flat().some(isNodeReady),
+    isNodeDrained: (name) =>
+      [stores.nodes.get({ name }) ?? []].flat().some((node) => isNodeReady(node) && isDraining(node)),
     nowMs: ports.nowMs(),
   };
 }

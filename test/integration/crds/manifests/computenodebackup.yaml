@@ -163,6 +163,7 @@ spec:
       image: game:1
       runAsUser: 1000
       runAsGroup: 3000
+      node: node-1
       fsGroup: 2000
       supplementalGroups: [4000]
 status:
