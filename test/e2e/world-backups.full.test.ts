@@ -1,4 +1,5 @@
 /** Backups, restores and moves of worlds: with the chart's defaults, real kubelets, a real bucket and a developer's token. */
+import { createServer } from 'node:http';
 import { loadavg } from 'node:os';
 import { beforeAll, type TestContext, test } from 'vitest';
 import { findCondition } from '../../core/util/conditions.ts';
@@ -7,8 +8,11 @@ import { gameStatefulSet, PLAYERS, podSpec, SELECTOR } from '../../tools/devstac
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { S3_PREREQUISITES } from '../../tools/devstack/s3.ts';
 import { REPOSITORY, repositoryManifest, secretManifest } from '../../tools/devstack/vm/backups.ts';
+import { forwardTo } from '../integration/vm-agent/bucket-proxy.ts';
+import { QUOTA_EXCEEDED } from '../integration/vm-agent/limited-repository.ts';
 import type { Commands } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
+import { listenForTest } from '../support/loopback-server.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useS3 } from '../support/s3.ts';
 import { createDeveloper, useGames } from './games/fixture.ts';
@@ -40,7 +44,7 @@ describeWith([...REAL_NODE_PREREQUISITES, ...S3_PREREQUISITES], 'the backups of 
     urlOf = await s3().expose(games.stack);
   });
 
-  async function start(context: TestContext, level = 'restricted') {
+  async function start(context: TestContext, level = 'restricted', toUrl = urlOf) {
     const user = await createDeveloper(games, context);
     const { namespace } = user;
     const role = ['--clusterrole=holdfast-backup-author', `--serviceaccount=${namespace}:developer`];
@@ -50,7 +54,7 @@ describeWith([...REAL_NODE_PREREQUISITES, ...S3_PREREQUISITES], 'the backups of 
       if (task.result?.state === 'fail') console.log(await user.kubectl('get', 'computenodebackups', '--output=yaml'));
     });
     await user.apply(secretManifest(s3()));
-    await user.apply(repositoryManifest(urlOf(namespace)));
+    await user.apply(repositoryManifest(toUrl(namespace)));
     return { user, world: new World(user), isReady: user.waitFor(`computebackuprepository/${REPOSITORY}`, 'Ready') };
   }
 
@@ -170,6 +174,38 @@ describeWith([...REAL_NODE_PREREQUISITES, ...S3_PREREQUISITES], 'the backups of 
     await world.waitForBackup('one has failed', ({ status }) => status?.reason === 'WrongPassword' && !status.hold);
     await user.kubectl('delete', 'computebackupschedule/often');
     await expect.poll(() => world.run('cat /dev/shm/hooks | xargs')).toMatch(/^before after( before after)+$/);
+  });
+
+  test('a full repository holds an update, and a restore then needs --skip-backup', async (context) => {
+    const { expect } = context;
+    let isFull = false;
+    const proxy = createServer((request, response) => {
+      if (!isFull || request.method !== 'PUT') return forwardTo({ url: s3().url('') })(request, response);
+      request.resume().on('end', () => response.writeHead(400).end(QUOTA_EXCEEDED));
+    });
+    const port = await listenForTest(proxy);
+    await games.stack.realCluster().sockets.exposeToNamespace(port);
+    const { user, world, isReady } = await start(context, 'restricted', (path) =>
+      urlOf(path).replace(/:\d+/, `:${port}`),
+    );
+    await Promise.all([user.apply(gameStatefulSet(podSpec(1))), isReady]);
+    const first = await world.waitForServer();
+    await user.holdfast('restart', '--pod=world-0');
+    const second = await world.waitForServer(first.pod);
+    const good = await world.waitForBackup('the stop is backed up', ({ status }) => status?.consistency === 'Stopped');
+    await world.build('castle');
+    isFull = true;
+    await user.apply(gameStatefulSet(podSpec(2)));
+    await expect
+      .poll(() => conditionOf(user, SET, 'NeedsAttention'))
+      .toMatchObject({ reason: 'BackupFailed', message: expect.stringContaining('full') });
+    expect((await world.findPod())?.metadata.uid).toBe(second.pod.metadata.uid);
+    await user.apply(gameStatefulSet(podSpec(1)));
+    await expect(user.holdfast('restore', good.metadata.name, '--yes')).rejects.toThrow('full');
+    const third = await world.waitForServer(second.pod);
+    expect(third.loaded).toBe('1 intact castle');
+    await user.holdfast('restore', good.metadata.name, '--skip-backup', '--yes');
+    expect((await world.waitForServer(third.pod)).loaded).toBe('1 intact');
   });
 
   test('the stop of a world of 1 GiB, of which 1% has changed, is backed up', async (context) => {

@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest';
 import type { TestRepository } from './restic-repository.ts';
 
 export const forwardTo =
-  ({ url }: TestRepository): RequestListener =>
+  ({ url }: Pick<TestRepository, 'url'>): RequestListener =>
   (incoming, response) => {
     const { hostname, port } = new URL(url.replace('s3:', ''));
     const { method, headers, url: path } = incoming;

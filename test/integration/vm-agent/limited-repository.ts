@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { forwardTo, listen } from './bucket-proxy.ts';
 import { TestRepository } from './restic-repository.ts';
 
-const QUOTA_EXCEEDED =
+export const QUOTA_EXCEEDED =
   '<Error><Code>XMinioAdminBucketQuotaExceeded</Code><Message>Bucket quota exceeded</Message></Error>';
 
 /** With `isLate`, the bucket accepts the upload that crosses the quota, and none after it. */

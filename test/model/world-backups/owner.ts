@@ -40,7 +40,7 @@ export class Owner {
 
   #label(pod: Pod) {
     const { api, games } = this.#cluster;
-    const patch = (metadata: object) => api.patch(pods, pod.metadata, mergePatch({}, { metadata }));
+    const patch = (metadata: Record<string, unknown>) => api.patch(pods, pod.metadata, mergePatch({}, { metadata }));
     if (!hasWorldLock(pod)) patch(serverKeys(this.kind, pod));
     const game = games.get(pod.metadata.uid!);
     if (game) game.isUnseen = false;
