@@ -22,17 +22,29 @@ export const COMMAND_VERBS = [
   ...VM_VERBS,
 ] as const;
 
+const auditSchema = z.object({
+  kind: z.string().max(64).optional().describe('Only the objects of this kind, with their hooks and servers.'),
+  name: objectName.optional().describe('Only the object of that kind with this name. It may have been deleted.'),
+  pod: objectName.optional().describe('Only the entries about this pod.'),
+  since: timestamp.optional().describe('Start of the period.'),
+  until: timestamp.optional().describe('End of the period, exclusive.'),
+  after: z.string().max(64).optional().describe('The `next` of the previous page.'),
+  summary: z.boolean().optional().describe('Reduces each hook that has succeeded to one entry.'),
+});
+
+export type AuditQuery = z.infer<typeof auditSchema>;
+
 const specShape = z.object({
   target: z
     .object({
       kind: z
-        .enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode', 'Release', 'PlayerGuard'])
-        .describe('Kind of the target.'),
+        .enum(['GameDeployment', 'GameStatefulSet', 'Deployment', 'ComputeNode', 'Release', 'PlayerGuard', 'Namespace'])
+        .describe("Kind of the target. An audit names the Command's own `Namespace`."),
       name: objectName.describe('Name of the target.'),
     })
     .describe('The workload, guard, VM or Release, in the same namespace.'),
   verb: z
-    .enum(COMMAND_VERBS)
+    .enum(['audit', ...COMMAND_VERBS])
     .describe(
       'The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs, and `restart` also for game workloads and guards.',
     ),
@@ -80,6 +92,7 @@ const specShape = z.object({
     .describe(
       'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off. For `restart` of a pod: cuts its players off, and also needs `delete` on it.',
     ),
+  audit: auditSchema.optional().describe('For `audit`, which requires it: the entries to read.'),
   notAfter: timestamp
     .optional()
     .describe(
@@ -87,7 +100,13 @@ const specShape = z.object({
     ),
 });
 
-export type CommandSpec = z.infer<typeof specShape>;
+export type AnyCommandSpec = z.infer<typeof specShape>;
+
+/** An audit is delivered to no target, so the code that delivers Commands need not know its kind and verb. */
+export type CommandSpec = Omit<AnyCommandSpec, 'target' | 'verb'> & {
+  target: { kind: Exclude<AnyCommandSpec['target']['kind'], 'Namespace'>; name: string };
+  verb: (typeof COMMAND_VERBS)[number];
+};
 
 const IS_VM = "self.target.kind == 'ComputeNode'";
 const isVm = ({ target }: CommandSpec): boolean => target.kind === 'ComputeNode';
@@ -131,7 +150,7 @@ const onlyForVerbs = (field: keyof CommandSpec, verbs: readonly CommandSpec['ver
   isValid: (spec) => spec[field] === undefined || (verbs.includes(spec.verb) && !isServerRestart(spec)),
 });
 
-const specSchema = withRules(specShape, [
+const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
   { cel: 'self == oldSelf', message: 'The spec of a Command is immutable.', reason: 'FieldValueInvalid' },
   {
     cel: `(${IS_RESTART}) || self.target.kind != 'PlayerGuard' && (${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
@@ -190,6 +209,14 @@ const specSchema = withRules(specShape, [
     message: 'The field withdraw applies only to the verb admit.',
   },
   ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
+  {
+    cel: "has(self.audit) == (self.verb == 'audit') && has(self.audit) == (self.target.kind == 'Namespace')",
+    message: 'The verb audit, the field audit and a target of the kind Namespace are valid only together.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.audit',
+    isValid: ({ audit, verb, target }: AnyCommandSpec) =>
+      [verb === 'audit', target.kind === 'Namespace'].every((is) => is === (audit !== undefined)),
+  },
   onlyForVerbs('cd', ['start', 'restart']),
   onlyForVerbs('node', ['migrate', 'recover']),
   onlyForVerbs('restart', ['migrate']),
@@ -230,6 +257,13 @@ const statusSchema = z.object({
     .max(3)
     .optional()
     .describe('The workflow runs that get the command. Each is stored first, so that no command acts twice.'),
+  page: z
+    .string()
+    .max(1_048_576)
+    .optional()
+    .describe(
+      'For `audit`: JSON with `entries`, and `next` unless it is the last page. The Command is deleted after 10 seconds.',
+    ),
   completionTime: timestamp.optional().describe('Time at which the phase became final.'),
 });
 

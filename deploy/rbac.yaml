@@ -371,8 +371,6 @@ rules:
       - namespaces
     verbs:
       - get
-    resourceNames:
-      - kube-system
   - apiGroups:
       - apiextensions.k8s.io
     resources:

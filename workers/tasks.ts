@@ -190,6 +190,11 @@ export const TASKS = {
   },
 
   // Delivery
+  audits: {
+    runsOn: 'leader',
+    file: 'audit/task.ts',
+    writes: 'the status of a Command with the verb `audit`, and deletes it',
+  },
   commands: {
     runsOn: 'leader',
     file: 'commands/feature.ts',

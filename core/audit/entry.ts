@@ -26,3 +26,17 @@ export interface AuditEntry extends Fact {
   /** Unique, and sorts in order of time. */
   position: string;
 }
+
+export interface Retention {
+  periodMs: number;
+  /** Later than the period says, if a trial's volume has run short. */
+  sinceMs: number;
+}
+
+/** The JSON in a Command's `status.page`. */
+export interface AuditPage {
+  entries: AuditEntry[];
+  /** The `after` of the next page. Absent on the last. A page that has one may be empty. */
+  next?: string;
+  retention?: Retention;
+}

@@ -138,6 +138,10 @@ spec:
                   message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
+                - rule: has(self.audit) == (self.verb == 'audit') && has(self.audit) == (self.target.kind == 'Namespace')
+                  message: The verb audit, the field audit and a target of the kind Namespace are valid only together.
+                  reason: FieldValueInvalid
+                  fieldPath: .audit
                 - rule: "!has(self.cd) || self.verb in [\"start\",\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field cd applies only to a ComputeNode, with the verb start or restart.
                   reason: FieldValueInvalid
@@ -175,7 +179,8 @@ spec:
                         - ComputeNode
                         - Release
                         - PlayerGuard
-                      description: Kind of the target.
+                        - Namespace
+                      description: Kind of the target. An audit names the Command's own `Namespace`.
                     name:
                       type: string
                       minLength: 1
@@ -184,6 +189,7 @@ spec:
                 verb:
                   type: string
                   enum:
+                    - audit
                     - pause
                     - resume
                     - skip
@@ -286,6 +292,41 @@ spec:
                 force:
                   description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off. For `restart` of a pod: cuts its players off, and also needs `delete` on it."
                   type: boolean
+                audit:
+                  description: "For `audit`, which requires it: the entries to read."
+                  type: object
+                  properties:
+                    kind:
+                      description: Only the objects of this kind, with their hooks and servers.
+                      type: string
+                      maxLength: 64
+                    name:
+                      description: Only the object of that kind with this name. It may have been deleted.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    pod:
+                      description: Only the entries about this pod.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    since:
+                      description: Start of the period.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                    until:
+                      description: End of the period, exclusive.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                    after:
+                      description: The `next` of the previous page.
+                      type: string
+                      maxLength: 64
+                    summary:
+                      description: Reduces each hook that has succeeded to one entry.
+                      type: boolean
                 notAfter:
                   description: The Command expires at this time, if that is earlier than 60 seconds after its creation. Required without `metadata.generateName`, because a GitOps tool may create a named Command again.
                   type: string
@@ -348,6 +389,10 @@ spec:
                         type: string
                         maxLength: 64
                         description: The run that it continues, or the same run.
+                page:
+                  description: "For `audit`: JSON with `entries`, and `next` unless it is the last page. The Command is deleted after 10 seconds."
+                  type: string
+                  maxLength: 1048576
                 completionTime:
                   description: Time at which the phase became final.
                   type: string

@@ -1,12 +1,15 @@
 /** The admission policy that authorizes Commands. */
 import { COMMAND_POLICY } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { COMMAND_TARGETS, commands } from '../../kubernetes/resource-types.ts';
+import { COMMAND_TARGETS, commands, namespaces } from '../../kubernetes/resource-types.ts';
 import { policyObjects } from './objects.ts';
 
 /** A CEL expression for the API group or the resource of the Command's target. */
 function lookUp(field: 'group' | 'plural'): string {
-  const byKind = Object.entries(COMMAND_TARGETS).map(([kind, type]) => [kind, type[field]]);
+  const byKind = Object.entries({ ...COMMAND_TARGETS, Namespace: namespaces }).map(([kind, type]) => [
+    kind,
+    type[field],
+  ]);
   return `${JSON.stringify(Object.fromEntries(byKind))}[object.spec.target.kind]`;
 }
 
@@ -22,6 +25,11 @@ const VALIDATIONS = [
     expression: 'object.spec.user == request.userInfo.username',
     messageExpression: '"spec.user must be the name of the sender, " + request.userInfo.username',
     reason: 'Forbidden',
+  },
+  {
+    expression: 'object.spec.target.kind != "Namespace" || object.spec.target.name == request.namespace',
+    message: "spec.target.name must be the Command's own namespace.",
+    reason: 'Invalid',
   },
   { expression: hasVerb('object.spec.verb'), messageExpression: lacksVerb('object.spec.verb'), reason: 'Forbidden' },
   // A move with a reboot must not give `restart` to a user who has only `migrate`.

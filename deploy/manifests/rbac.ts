@@ -141,8 +141,9 @@ export const RULES: PolicyRule[] = [
     ...rule(admissionPolicies.group, [admissionPolicies.plural, admissionPolicyBindings.plural], ['get']),
     resourceNames: [COMMAND_POLICY, CLAIM_POLICY],
   },
-  // For startup checks: the cluster's identity, the installed CRDs, and the leader locks of the BCS operators.
-  { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },
+  // For the cluster's identity, and because a namespace's audit begins at its creation.
+  rule('', ['namespaces'], ['get']),
+  // For startup checks: the installed CRDs, and the leader locks of the BCS operators.
   rule('apiextensions.k8s.io', ['customresourcedefinitions'], ['get']),
   ...BCS_LOCK_RULES,
 ];

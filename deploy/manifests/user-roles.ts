@@ -85,6 +85,8 @@ const EDIT_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
   rule('apps', ['deployments'], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...VM_COMMANDS]),
+  // A RoleBinding grants this for its own namespace.
+  rule('', ['namespaces'], ['audit']),
 ];
 
 /** Kubernetes lets a user bind `holdfast-claimant` or `holdfast-agones-sdk` only if the user has all of its verbs. */

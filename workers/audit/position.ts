@@ -14,6 +14,9 @@ const pad = (value: unknown, digits: number): string => String(Number(value ?? 0
 export const toPosition = (runId: string, { eventTime, eventId }: HistoryEvent): string =>
   `${pad(eventTime?.seconds, 10)}${pad(eventTime?.nanos, 9)}-${runId.slice(-8)}-${pad(eventId, 6)}`;
 
+/** Sorts before every event of that time. */
+export const firstPositionAt = (ms: number): string => `${pad(Math.max(0, ms), 13)}000000-00000000-000000`;
+
 export const isPosition = (text: string): boolean => POSITION.test(text);
 
 export const positionMs = (position: string): number => Number(position.slice(0, 13));

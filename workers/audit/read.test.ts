@@ -40,7 +40,7 @@ async function read(range: AuditRange, limit = Number.POSITIVE_INFINITY, runsPer
     readRetention: async () => undefined,
   };
   const entries: AuditEntry[] = [];
-  for await (const entry of readAudit(source, selectRuns({}), range, runsPerBatch))
+  for await (const entry of readAudit(source, selectRuns({}), range, { runsPerBatch }))
     if (entries.push(entry) === limit) break;
   return { entries, histories };
 }

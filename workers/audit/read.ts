@@ -22,11 +22,18 @@ const compare = (left: string, right: string): number => Number(left > right) - 
 const byPosition = (left: AuditEntry, right: AuditEntry): number => compare(left.position, right.position);
 const byStart = (left: Run, right: Run): number => left.startMs - right.startMs || compare(left.runId, right.runId);
 
+interface ReadOptions {
+  runsPerBatch?: number;
+  concurrency?: number;
+  /** Called once all entries before that time have been yielded. */
+  onProgress?(ms: number): void;
+}
+
 export async function* readAudit(
   source: AuditSource,
   selection: RunSelection,
   { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY, after = '' }: AuditRange,
-  runsPerBatch = RUNS_PER_BATCH,
+  { runsPerBatch = RUNS_PER_BATCH, concurrency = CONCURRENT_HISTORIES, onProgress }: ReadOptions = {},
 ): AsyncGenerator<AuditEntry> {
   const range = { sinceMs: Math.max(sinceMs, positionMs(after)), untilMs, after };
   const terms = [selection.query];
@@ -35,11 +42,12 @@ export async function* readAudit(
   if (Number.isFinite(untilMs)) terms.push(`StartTime <= '${toTime(untilMs + LIST_SLACK_MS)}'`);
   let pending: AuditEntry[] = [];
   for await (const batch of listInOrder(source, { ...selection, query: terms.join(' AND ') }, runsPerBatch)) {
-    for (let index = 0; index < batch.length; index += CONCURRENT_HISTORIES) {
-      const runs = batch.slice(index, index + CONCURRENT_HISTORIES);
+    for (let index = 0; index < batch.length; index += concurrency) {
+      const runs = batch.slice(index, index + concurrency);
       const finalBeforeMs = (runs[0]?.startMs ?? 0) - LIST_SLACK_MS;
       const firstOpen = pending.findIndex(({ position }) => positionMs(position) >= finalBeforeMs);
       yield* pending.splice(0, firstOpen < 0 ? pending.length : firstOpen);
+      onProgress?.(finalBeforeMs);
       const read = await Promise.all(runs.map((run) => readRun(source, run, range, selection)));
       pending = pending.concat(read.flat()).sort(byPosition);
     }

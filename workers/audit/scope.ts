@@ -21,6 +21,14 @@ export const ENTRY_KINDS: readonly string[] = [...AUDITED_KINDS, 'Pod'];
 
 export const isAuditedKind = (kind: string): kind is AuditedKind => AUDITED_KINDS.some((each) => each === kind);
 
+/** @throws UserFacingError with exit code 2. */
+export function requireAuditedKind(kind: string | undefined): AuditedKind | undefined {
+  if (kind === undefined || isAuditedKind(kind)) return kind;
+  throw new UserFacingError(`${kind} has no audit: name one of ${AUDITED_KINDS.join(', ').toLowerCase()}`, {
+    exitCode: 2,
+  });
+}
+
 /** An absent field selects all. A name needs a kind. */
 export interface AuditScope {
   namespace?: string;

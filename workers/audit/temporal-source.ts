@@ -1,17 +1,12 @@
 /** The calls that an audit makes to Temporal. Each has a deadline, and reads one page. */
 import type { Client } from '@temporalio/client';
+import type { Retention } from '../../core/audit/entry.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { keptSinceMs } from '../../core/installation/trial-volume.ts';
 import { namespaceOfWorkflow } from '../../core/util/workflow-id.ts';
 import { decode } from './event-facts.ts';
 import { toMs } from './position.ts';
 import type { HistoryEvent, Run } from './types.ts';
-
-export interface Retention {
-  periodMs: number;
-  /** Later than the period says, if a trial's volume has run short. */
-  sinceMs: number;
-}
 
 export interface AuditSource {
   /** In no particular order. A run that closes meanwhile can appear twice. */
@@ -33,17 +28,21 @@ const codeOf = (error: unknown): unknown => (error as { code?: unknown } | undef
 const toOwner = (value: unknown, workflowId: string): string | undefined =>
   typeof value === 'string' && namespaceOfWorkflow(value) === namespaceOfWorkflow(workflowId) ? value : undefined;
 
-export function createAuditSource({
-  connection,
-  workflowService: service,
-  options: { namespace },
-}: Client): AuditSource {
+export function createAuditSource(
+  { connection, workflowService: service, options: { namespace } }: Client,
+  signal = new AbortController().signal,
+): AuditSource {
   const call = <T>(what: string, send: () => Promise<T>): Promise<T> =>
-    connection.withDeadline(Date.now() + CALL_TIMEOUT_MS, send).catch((cause: unknown) => {
-      throw new UserFacingError(`Cannot ${what} in Temporal namespace ${namespace}: ${formatErrorLine(cause)}`, {
-        cause,
+    connection
+      .withDeadline(Date.now() + CALL_TIMEOUT_MS, async () => {
+        signal.throwIfAborted();
+        return await connection.withAbortSignal(signal, send);
+      })
+      .catch((cause: unknown) => {
+        throw new UserFacingError(`Cannot ${what} in Temporal namespace ${namespace}: ${formatErrorLine(cause)}`, {
+          cause,
+        });
       });
-    });
   const callAbout = <T>({ workflowId, runId }: Run, send: (request: object) => Promise<T>): Promise<T | undefined> =>
     call(`read the history of run ${runId}`, () =>
       send({ namespace, execution: { workflowId, runId } }).catch((error: unknown) => {

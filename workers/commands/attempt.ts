@@ -10,23 +10,19 @@ import {
   OUTCOME_UNKNOWN,
   TARGET_UID_LABEL,
 } from '../../core/commands/lifetime.ts';
-import { findPolicyGap } from '../../core/commands/policy.ts';
 import { UserFacingError } from '../../core/errors.ts';
-import { COMMAND_POLICY } from '../../crds/api.ts';
 import { type Command, type CommandStatus, isServerRestart } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import {
-  admissionPolicies,
-  admissionPolicyBindings,
   apiVersionOf,
   COMMAND_TARGETS,
   commands,
   type ObjectRef,
   type ResourceType,
 } from '../../kubernetes/resource-types.ts';
+import { readIfAllowed, readPolicyGap } from './authorize.ts';
 import { deliver, describeNoRecipient } from './deliver.ts';
 import { type RestartPorts, restart } from './restart.ts';
 import { RunGoneError, type Runs } from './runs.ts';
@@ -91,12 +87,10 @@ class Attempt implements StoredCommand {
     this.targetUid = status?.targetUid;
     if (status?.deliveries !== undefined) return undefined;
     const type = COMMAND_TARGETS[spec.target.kind];
-    const [policy, binding, target] = await Promise.all([
-      this.#read(admissionPolicies, { name: COMMAND_POLICY }),
-      this.#read(admissionPolicyBindings, { name: COMMAND_POLICY }),
-      this.#read(type, { namespace: metadata.namespace, name: spec.target.name }),
+    const [gap, target] = await Promise.all([
+      readPolicyGap(this.#ports.client, this.current),
+      readIfAllowed(this.#ports.client, type, { namespace: metadata.namespace, name: spec.target.name }),
     ]);
-    const gap = findPolicyGap(this.current, policy, binding);
     if (gap !== undefined) return rejected(NOT_VERIFIED, gap);
     // A target that is newer than the Command is not the one that the sender meant.
     if (target === undefined || Date.parse(target.metadata.creationTimestamp ?? '') > createdAtMs(this.current))
@@ -104,14 +98,6 @@ class Attempt implements StoredCommand {
     await this.#adopt(type, target);
     // A restart may have been forced while no controller ran, and is then still to be recorded.
     return this.isExpired() && !isServerRestart(spec) ? NOT_DELIVERED : undefined;
-  }
-
-  /** The controller may not read the kinds that it does not manage. */
-  async #read(type: ResourceType, ref: ObjectRef): Promise<KubernetesObject | undefined> {
-    return await findObject(this.#ports.client, type, ref).catch((error: unknown) => {
-      if (!isApiError(error, 'forbidden')) throw error;
-      return undefined;
-    });
   }
 
   /** Makes the target the owner. The write also tells the sender that a controller has the Command. */

@@ -1,3 +1,4 @@
+import type { Client } from '@temporalio/client';
 import { createSenderActivities } from '../../activities/commands/verify-sender.ts';
 import { expiresAtMs, findSurplus, isFinished, listOldRevisions, oldestFirst } from '../../core/commands/lifetime.ts';
 import { formatErrorLine } from '../../core/errors.ts';
@@ -7,6 +8,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { commands, controllerRevisions, type ResourceType, replicaSets } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import { isAudit, startAudits } from '../audit/task.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
 import { type Key, startLoop } from '../reconcile-loop.ts';
@@ -35,9 +37,14 @@ export function setUpCommands({ ports, caches }: FeatureContext): Feature {
     },
   });
   let runs: Runs | undefined;
+  let temporal: Client | undefined;
   return {
-    tasks: [onLeader('commands', () => startDelivery({ ...ports, store, runs: () => runs }))],
+    tasks: [
+      onLeader('commands', () => startDelivery({ ...ports, store, runs: () => runs })),
+      onLeader('audits', () => startAudits({ ...ports, store, temporal: () => temporal })),
+    ],
     workers({ client }) {
+      temporal = client;
       runs = createRuns({ ...ports, temporal: client });
       const findCached = (namespace: string, uid?: string): Command | undefined => store.in(namespace).getByUid(uid);
       return [{ taskQueue: WORKFLOW_QUEUE, activities: createSenderActivities({ ...ports, findCached }) }];
@@ -53,9 +60,10 @@ const startDelivery = (ports: Ports): (() => void) =>
     log: ports.log,
     failureMessage: 'failed to deliver a Command; retrying',
     isUrgent: true,
-    list: () => ports.store.list().map(targetOf),
+    list: () => ports.store.list().flatMap((command) => (isAudit(command) ? [] : targetOf(command))),
     watch: ({ add, interrupt }) => [
       ports.store.onChange((change) => {
+        if (isAudit(change.object)) return;
         // A new Command may be an abort. The changes of a pending one come from its own attempt.
         if (change.kind === 'added') interrupt(targetOf(change.object));
         else if (isFinished(change.object) || hasChanged(change, isFinished)) add(targetOf(change.object));

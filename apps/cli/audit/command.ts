@@ -1,37 +1,29 @@
 /** `holdfast audit`: lists what the histories in Temporal record, in order of time. */
 
 import { once } from 'node:events';
-import type { Client } from '@temporalio/client';
-import type { Command } from 'commander';
-import type { AuditEntry } from '../../../core/audit/entry.ts';
+import { type Command, Option } from 'commander';
+import type { AuditEntry, Retention } from '../../../core/audit/entry.ts';
 import { UserFacingError } from '../../../core/errors.ts';
-import { readAudit } from '../../../workers/audit/read.ts';
-import { AUDITED_KINDS, type AuditScope, isAuditedKind, selectRuns } from '../../../workers/audit/scope.ts';
-import { createAuditSource, type Retention } from '../../../workers/audit/temporal-source.ts';
-import type { AuditRange, RunSelection } from '../../../workers/audit/types.ts';
-import { findOtherCluster } from '../../client/commands/other-cluster.ts';
-import { NO_TEMPORAL_ADDRESS, requireTemporal } from '../../client/connections.ts';
-import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from '../cluster.ts';
-import { CHECK_SETTINGS } from '../command-path.ts';
-import { addClusterOptions, addNamespaceOption, addTemporalOptions, type TemporalFlags } from '../options.ts';
+import { requireAuditedKind, selectRuns } from '../../../workers/audit/scope.ts';
+import type { AuditRange } from '../../../workers/audit/types.ts';
+import { getContextNamespace, hasKubeconfig, type NamespaceFlags } from '../cluster.ts';
+import type { PathFlags } from '../command-path.ts';
+import { addClusterOptions, addNamespaceOption, addTemporalOptions } from '../options.ts';
 import { addOutputOption, type Format, type OutputFlags, readFormat } from '../output.ts';
 import { toShellWord } from '../shell-word.ts';
 import { parseTarget } from '../targets.ts';
-import { temporalConnector } from '../temporal.ts';
+import { type Selection, withAudit } from './paths.ts';
 import { type AuditHeader, choosePrinter, describeRetention, type NextPage, type Printer } from './printers.ts';
 import { type RangeFlags, readRange } from './range.ts';
 
-interface AuditFlags extends NamespaceFlags, TemporalFlags, OutputFlags, RangeFlags {
+interface AuditFlags extends NamespaceFlags, PathFlags, OutputFlags, RangeFlags {
   allNamespaces?: boolean;
   limit?: string;
   pod?: string;
 }
 
-interface Request {
+interface Request extends Selection {
   flags: AuditFlags;
-  scope: AuditScope;
-  runs: RunSelection;
-  range: AuditRange;
   format: Format;
   limit: number;
 }
@@ -49,7 +41,9 @@ Examples:
                                             one night in the whole cluster, in UTC
   holdfast audit -A -o json > audit.json    everything that Temporal still has
 
-The command reads Temporal, so it needs TEMPORAL_ADDRESS, but no controller. The oldest entry comes first.
+The controller reads a namespace's audit for you, which needs the RBAC verb audit on that namespace, as in the role edit.
+With -A, a Temporal flag or no kubeconfig, or if the controller gives no answer, the command reads Temporal directly.
+The oldest entry comes first.
 The table has one line for a hook that has succeeded. For its measurements, audit hookruns, or use -o json.
 Only a name that is marked "verified" is proven. A client of Temporal chooses its own identity.`;
 
@@ -73,6 +67,12 @@ export function addAuditCommand(program: Command): void {
       `print at most this many entries, or all with 0 (default: ${TABLE_LIMIT} in a table, else all)`,
     )
     .option('--after <position>', 'continue after this entry; each page prints the command for the next')
+    .addOption(
+      new Option('--via <path>', 'let the controller read, or read Temporal directly').choices([
+        'kubernetes',
+        'temporal',
+      ]),
+    )
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
     async (_kind: unknown, _name: unknown, flags: AuditFlags) => audit(await readRequest(command.args, flags)),
@@ -87,10 +87,8 @@ async function readRequest(args: string[], flags: AuditFlags): Promise<Request> 
   const { limit = format === 'table' ? String(TABLE_LIMIT) : '0', allNamespaces } = flags;
   if (!/^\d+$/.test(limit)) throw invalid(`--limit is "${limit}": must be a whole number`);
   const { kind, name } = args.length === 0 ? {} : parseTarget(args);
-  if (kind !== undefined && !isAuditedKind(kind))
-    throw invalid(`${kind} has no audit: name one of ${AUDITED_KINDS.join(', ').toLowerCase()}`);
   const namespace = allNamespaces ? undefined : (flags.namespace ?? (await readDefaultNamespace(flags)));
-  const scope = { namespace, kind, name, pod: flags.pod };
+  const scope = { namespace, kind: requireAuditedKind(kind), name, pod: flags.pod };
   const runs = { ...selectRuns(scope), isSummary: format === 'table' && kind !== 'HookRun' };
   return { flags, scope, runs, range, format, limit: Number(limit) || Number.POSITIVE_INFINITY };
 }
@@ -99,16 +97,11 @@ const readDefaultNamespace = async (flags: AuditFlags): Promise<string> =>
   (await hasKubeconfig(flags)) ? await getContextNamespace(flags) : 'default';
 
 function audit(request: Request): Promise<void> {
-  const { flags, scope, runs, range, format } = request;
-  return temporalConnector({ ...flags, mayNotDescribeNamespace: true })(async (connected) => {
-    if (connected === NO_TEMPORAL_ADDRESS)
-      throw new UserFacingError(`${connected}: \`holdfast audit\` reads Temporal, so it needs a route to it`);
-    const temporal = requireTemporal(connected);
-    await refuseOtherCluster(flags, temporal);
-    const source = createAuditSource(temporal);
-    const header = toHeader(range, await source.readRetention());
+  const { scope, range, format } = request;
+  return withAudit(request, async (entries, retention) => {
+    const header = toHeader(range, retention);
     const printer = choosePrinter(format, scope.namespace === undefined);
-    const { next, isEmpty } = await printPage(request, header, printer, readAudit(source, runs, range));
+    const { next, isEmpty } = await printPage(request, header, printer, entries);
     if (format !== 'table') return;
     const notices = [
       isEmpty && `No entries${scope.namespace === undefined ? '' : ` in namespace ${scope.namespace}`}.`,
@@ -117,12 +110,6 @@ function audit(request: Request): Promise<void> {
     ];
     process.stderr.write(`${notices.filter(Boolean).join('\n')}\n`);
   });
-}
-
-async function refuseOtherCluster(flags: AuditFlags, temporal: Client): Promise<void> {
-  if (!(await hasKubeconfig(flags))) return;
-  const mismatch = await withCluster(flags, (client) => findOtherCluster(client, temporal));
-  if (mismatch !== undefined) throw new UserFacingError(`${mismatch}: ${CHECK_SETTINGS}`);
 }
 
 const toTime = (ms: number): string => new Date(ms).toISOString();
@@ -173,6 +160,7 @@ function toNextCommand({ flags, scope, format }: Request, { until }: AuditHeader
     '--until': until,
     '--limit': flags.limit,
     '-o': format === 'table' ? undefined : format,
+    '--via': flags.via,
     '--kubeconfig': flags.kubeconfig,
     '--context': flags.context,
     '--temporal-address': flags.temporalAddress,

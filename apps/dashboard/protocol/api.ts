@@ -1,5 +1,6 @@
 /** The endpoints of the dashboard's server. The page ships with the server, so none of this is a public interface. */
 
+import type { AuditPage } from '../../../core/audit/entry.ts';
 import type { PageState } from './page-state.ts';
 import type { Action, Edit, Fact, TargetKey } from './pages.ts';
 
@@ -9,6 +10,8 @@ export const STREAM_PATH = '/api/stream';
 export const COMMANDS_PATH = '/api/commands';
 /** POST an `EditBody`. The response is an `EditReply`. */
 export const EDITS_PATH = '/api/edits';
+/** POST an `AuditBody`. The response is an `AuditReply`. */
+export const AUDIT_PATH = '/api/audit';
 /** A WebSocket, with `namespace` and `name`. */
 export const CONSOLE_PATH = '/api/console';
 
@@ -35,6 +38,16 @@ export interface CommandBody {
 
 export interface Reply {
   message: string;
+}
+
+export interface AuditBody {
+  target: TargetKey;
+  since?: string;
+  after?: string;
+}
+
+export interface AuditReply extends Reply {
+  audit?: AuditPage;
 }
 
 export interface EditBody

@@ -5,11 +5,12 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { WebSocketServer } from 'ws';
+import { sendAudit } from '../pages/audit.ts';
 import { sendCommand } from '../pages/commands.ts';
 import type { PageContext } from '../pages/context.ts';
 import { sendEdit } from '../pages/edits/request.ts';
 import { streamPage } from '../pages/stream.ts';
-import { COMMANDS_PATH, CONSOLE_PATH, EDITS_PATH, type Reply, STREAM_PATH } from '../protocol/api.ts';
+import { AUDIT_PATH, COMMANDS_PATH, CONSOLE_PATH, EDITS_PATH, type Reply, STREAM_PATH } from '../protocol/api.ts';
 import { CONSOLE_PROTOCOL, MAX_INPUT_BYTES } from '../protocol/console.ts';
 import { type Access, type Caller, checkHostAndOrigin } from './access.ts';
 import { bridgeConsole, endConsole } from './console.ts';
@@ -21,6 +22,12 @@ import { StreamLimit } from './stream-limit.ts';
 const MAX_BODY_BYTES = 16 * 1024;
 /** A login proxy sends its session cookies beside the token, and both grow with the user's groups. */
 const MAX_HEADER_BYTES = 64 * 1024;
+
+const SENDERS = new Map([
+  [COMMANDS_PATH, sendCommand],
+  [EDITS_PATH, sendEdit],
+  [AUDIT_PATH, sendAudit],
+]);
 
 export interface DashboardOptions {
   /** Defaults to all interfaces. */
@@ -113,13 +120,13 @@ async function handleRequest(state: ServerState, request: IncomingMessage, respo
   const ended = new AbortController();
   response.once('close', () => ended.abort());
   const caller = await state.access.authenticate(request);
+  const send = SENDERS.get(pathname);
   try {
     if (pathname === STREAM_PATH) {
       requireMethod(request, response, 'GET');
       await serveStream(state, caller, searchParams, response, ended);
-    } else if (pathname === COMMANDS_PATH || pathname === EDITS_PATH) {
+    } else if (send !== undefined) {
       requireMethod(request, response, 'POST');
-      const send = pathname === EDITS_PATH ? sendEdit : sendCommand;
       await serveCommand(state, send(caller.client, await readJsonBody(request)), response);
     } else throw new HttpError(404, 'There is no such endpoint');
   } finally {

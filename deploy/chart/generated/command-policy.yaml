@@ -17,13 +17,16 @@ spec:
           - CREATE
   variables:
     - name: group
-      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev","Release":"holdfast.dev","PlayerGuard":"holdfast.dev"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"tkex.tencent.com","GameStatefulSet":"tkex.tencent.com","Deployment":"apps","ComputeNode":"compute.holdfast.dev","Release":"holdfast.dev","PlayerGuard":"holdfast.dev","Namespace":""}[object.spec.target.kind]'
     - name: resource
-      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes","Release":"releases","PlayerGuard":"playerguards"}[object.spec.target.kind]'
+      expression: '{"GameDeployment":"gamedeployments","GameStatefulSet":"gamestatefulsets","Deployment":"deployments","ComputeNode":"computenodes","Release":"releases","PlayerGuard":"playerguards","Namespace":"namespaces"}[object.spec.target.kind]'
   validations:
     - expression: object.spec.user == request.userInfo.username
       messageExpression: '"spec.user must be the name of the sender, " + request.userInfo.username'
       reason: Forbidden
+    - expression: object.spec.target.kind != "Namespace" || object.spec.target.name == request.namespace
+      message: spec.target.name must be the Command's own namespace.
+      reason: Invalid
     - expression: authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check(object.spec.verb).allowed()
       messageExpression: request.userInfo.username + " lacks the RBAC verb " + object.spec.verb + " on " + variables.resource + "/" + object.spec.target.name
       reason: Forbidden

@@ -356,8 +356,6 @@ controller:
       - namespaces
     verbs:
       - get
-    resourceNames:
-      - kube-system
   - apiGroups:
       - apiextensions.k8s.io
     resources:

@@ -174,6 +174,12 @@ rules:
       - recover
       - restore
       - undoRestore
+  - apiGroups:
+      - ""
+    resources:
+      - namespaces
+    verbs:
+      - audit
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

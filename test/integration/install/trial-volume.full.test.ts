@@ -46,7 +46,7 @@ describeWith([ROOT], "the trial Temporal's volume", () => {
     expect(await exists('ballast-29')).toBe(true);
     expect(await readDays()).toBe(2);
 
-    const { retention } = JSON.parse(await cluster.holdfast('audit', '--output=json'));
+    const { retention } = JSON.parse(await cluster.holdfast('audit', '--via=temporal', '--output=json'));
     expect(Date.now() - Date.parse(retention.completeSince)).toBeLessThan(3_600_000);
     await expect
       .poll(async () => (await cluster.tryHoldfast('doctor')).stdout)

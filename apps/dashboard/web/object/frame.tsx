@@ -10,6 +10,7 @@ import { Message } from '../parts/message.tsx';
 import { Elapsed, Remaining } from '../parts/time.tsx';
 import { objectUrl, overviewUrl, readPlace } from '../routes.ts';
 import { Actions, type Controls } from './actions.tsx';
+import { AuditCard } from './audit.tsx';
 
 export interface ViewProps<Page extends ObjectPage> {
   page: Page;
@@ -42,7 +43,10 @@ export const Frame = ({ page, controls, wide, side, children }: FrameProps): JSX
     <State page={page} controls={controls} />
     {wide}
     <div class="columns">
-      <div class="column">{children}</div>
+      <div class="column">
+        {children}
+        <AuditCard key={page.uid} target={page} />
+      </div>
       <div class="column">
         {side}
         <Details page={page} />

@@ -1,5 +1,5 @@
-/** Sends a command or an edit. */
-import type { CommandBody, EditBody, EditPreview, EditReply } from '../../protocol/api.ts';
+/** Sends a command, an edit or the request for an audit. */
+import type { AuditBody, AuditReply, CommandBody, EditBody, EditPreview, EditReply } from '../../protocol/api.ts';
 import { BASE_PATH } from '../base-path.ts';
 import { authorizationHeaders } from '../session.ts';
 
@@ -10,9 +10,10 @@ export interface Result {
   outcome: 'applied' | 'failed' | 'no answer';
   message: string;
   preview?: EditPreview;
+  audit?: AuditReply['audit'];
 }
 
-export async function post(path: string, body: CommandBody | EditBody): Promise<Result> {
+export async function post(path: string, body: CommandBody | EditBody | AuditBody): Promise<Result> {
   try {
     const response = await fetch(`${BASE_PATH}${path}`, {
       method: 'POST',
@@ -21,10 +22,10 @@ export async function post(path: string, body: CommandBody | EditBody): Promise<
       redirect: 'error',
     });
     // A proxy's error is not JSON.
-    const reply = (await response.json().catch(() => undefined)) as Partial<EditReply> | undefined;
+    const reply = (await response.json().catch(() => undefined)) as Partial<EditReply & AuditReply> | undefined;
     const message = reply?.message ?? `The server answered with status ${response.status}`;
     if (NO_ANSWER_STATUSES.includes(response.status)) return { outcome: 'no answer', message };
-    return { outcome: response.ok ? 'applied' : 'failed', message, preview: reply?.preview };
+    return { outcome: response.ok ? 'applied' : 'failed', message, preview: reply?.preview, audit: reply?.audit };
   } catch {
     return { outcome: 'no answer', message: 'The connection was lost' };
   }
