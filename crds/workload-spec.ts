@@ -59,7 +59,9 @@ export const lifecycleHookFields = {
 
 export const revisionHistoryLimit = count
   .optional()
-  .describe('Number of unused ControllerRevisions to keep for rollback. Defaults to 10.');
+  .describe(
+    'Number of unused versions to keep for rollback. Revisions that differ only in a restart are one version. Defaults to 10.',
+  );
 
 export const disableReadinessGate = z
   .boolean()

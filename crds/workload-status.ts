@@ -149,6 +149,12 @@ const sequencesSchema = z.object({
   command: z.int().optional().describe('The latest command for lifecycle hooks.'),
 });
 
+const hookCommandTimesSchema = z.object({
+  retriedAtMs: z.int().optional().describe('The latest `retry`, in epoch milliseconds.'),
+  skippedAtMs: z.int().optional().describe('The latest `skip`, in epoch milliseconds.'),
+  abortedAtMs: z.int().optional().describe('The latest `abort`, in epoch milliseconds.'),
+});
+
 export const workloadStatusFields = {
   observedGeneration: z
     .int()
@@ -267,6 +273,12 @@ export const workloadStatusFields = {
     .describe(
       "Sequence numbers of the workflows' latest decisions. A workflow that is behind them, as after a restore of Temporal's database, is rebuilt from this status.",
     ),
+  hookCommands: hookCommandTimesSchema
+    .extend({
+      pods: z.record(z.string(), hookCommandTimesSchema).optional().describe('Those for one pod, by its name.'),
+    })
+    .optional()
+    .describe('The commands for lifecycle hooks, from which a rebuilt workflow continues.'),
   preDeleteHookCondition: podHookConditions.describe('Pods that are waiting for their pre-delete hook.'),
   preInplaceHookCondition: podHookConditions.describe(
     'Pods that are waiting for their hook before an in-place update.',

@@ -3,7 +3,8 @@
  * so the next plan cannot use the same budget twice.
  */
 
-import { findNewReplicaSet, ROLLBACK_ANNOTATION } from '../../core/deployment/replica-sets.ts';
+import { findNewReplicaSet } from '../../core/deployment/find-new-replica-set.ts';
+import { ROLLBACK_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import type { DeploymentAction, DeploymentInput, KeyChanges, ReplicaSetUpdate } from '../../core/deployment/types.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';

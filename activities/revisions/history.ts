@@ -1,6 +1,8 @@
 /** Adopts, creates and truncates the ControllerRevisions of one workload. */
 
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
+import { serverOf } from '../../core/restic/listed.ts';
 import { isRevisionOfKind, revisionsToDelete, templateOf } from '../../core/revisions/revisions.ts';
 import { isLabelValue } from '../../core/util/label-syntax.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -14,7 +16,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions, pods } from '../../kubernetes/resource-types.ts';
-import type { RecorderPorts } from '../ports.ts';
+import { listControlled, type RecorderPorts } from '../ports.ts';
 import { listRevisions } from './list.ts';
 
 /** Errors that mean another writer changed or deleted the object first. */
@@ -108,8 +110,9 @@ export function protectedRevisionNames(
 }
 
 /**
- * Deletes revisions beyond `revisionHistoryLimit`. Keeps `live` and every revision used by a pod, even a terminating
- * one. UID and resourceVersion preconditions protect a revision that has just become the newest again. A rejected
+ * Deletes revisions beyond `revisionHistoryLimit`, and those of past restarts. Keeps `live` and every revision used by a
+ * pod, even a terminating one.
+ * UID and resourceVersion preconditions protect a revision that has just become the newest again. A rejected
  * delete only records an event, so that it does not block pods.
  */
 export async function truncateHistory(
@@ -120,12 +123,11 @@ export async function truncateHistory(
   signal: AbortSignal,
 ): Promise<void> {
   const limit = getRevisionHistoryLimit(workload);
-  const active = revisions.filter((revision) => !isDeleted(revision));
-  const named = active.map((revision) => ({ name: revision.metadata.name, number: revision.revision, revision }));
-  if (revisionsToDelete(named, live, limit).length === 0) return;
-  const candidates = named.map(({ name }) => name).filter((name) => !live.has(name));
+  const isNeeded = (name: string): boolean => isRestartNeeded(ports, workload, name);
+  if (revisionsToDelete(revisions, live, limit, isNeeded).length === 0) return;
+  const candidates = revisions.map(({ metadata }) => metadata.name).filter((name) => !live.has(name));
   const kept = new Set([...live, ...(await listRevisionsInUse(ports.client, workload, candidates, signal))]);
-  const deletions = revisionsToDelete(named, kept, limit).map(async ({ revision: { metadata } }) => {
+  const deletions = revisionsToDelete(revisions, kept, limit, isNeeded).map(async ({ metadata }) => {
     const { name, uid, resourceVersion } = metadata;
     await ports.client
       .delete(controllerRevisions, metadata, { uid, resourceVersion, signal })
@@ -142,6 +144,16 @@ export async function truncateHistory(
       });
   });
   await Promise.all(deletions);
+}
+
+/** A rollback with worlds finds the version of a backup by its revision. A cached pod saves the read of the others. */
+function isRestartNeeded({ backups, stores }: RecorderPorts, workload: GameWorkload, name: string): boolean {
+  const own = backups?.in(workload.metadata.namespace);
+  return (
+    workload.status?.previousRevisions?.includes(name) === true ||
+    listControlled(stores.pods, workload).some((pod) => revisionOf(pod) === name) ||
+    (own !== undefined && (!own.isFresh() || own.list().some((backup) => serverOf(backup)?.revision === name)))
+  );
 }
 
 /** Returns the `names` that owned or orphaned pods use, whether or not those pods match the selector. */

@@ -95,7 +95,7 @@ async function ensureRevision(context: RecordContext): Promise<Recorded> {
   const owned = [...found, ...(await restoreMissingRevisions(ports, workload, found, signal))];
   const revisions = toRevisions(owned);
   const collisions = workload.status?.collisionCount ?? 0;
-  const equal = findEqualRevision(revisions, workload.spec.template, namesInUse);
+  const equal = findEqualRevision(revisions, workload.spec.template, namesInUse, workload.status);
   const existing = owned.find(({ metadata }) => metadata.name === equal?.name);
   if (existing === undefined) return create(context, owned);
   if (isRecorded(revisions, equal)) return { object: existing, all: owned, collisions };
@@ -144,7 +144,7 @@ async function awaitStore({ ports, workload, namesInUse, signal }: RecordContext
   const { controllerRevisions: store } = ports.stores;
   const isCached = () => {
     const revisions = toRevisions([...listControlled(store, workload)]);
-    return isRecorded(revisions, findEqualRevision(revisions, workload.spec.template, namesInUse));
+    return isRecorded(revisions, findEqualRevision(revisions, workload.spec.template, namesInUse, workload.status));
   };
   const isDone = () => isCached() || !store.in(workload.metadata.namespace).isFresh();
   await store.waitFor(isDone, { timeoutMs: FENCE_WAIT_MS, signal });

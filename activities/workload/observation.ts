@@ -125,6 +125,7 @@ export function buildObservation(
     ...(skipReason === undefined ? {} : { skipReason }),
     recovered: needsRecovery ? recoverRollout(observed) : undefined,
     sequences: context.stableRevision === undefined ? workload.status?.sequences : undefined,
+    hookCommands: context.stableRevision === undefined ? workload.status?.hookCommands : undefined,
     moves,
     counts: plan.counts,
     ...(moves.some(({ act }) => act === 'create') ? { podCount: plan.podCount } : {}),

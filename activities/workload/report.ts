@@ -115,7 +115,7 @@ async function pruneRevisions(ports: RecorderPorts, draft: StatusDraft, request:
   if (status === null) return;
   const issued = request.context.issued.map(({ revision }) => revision);
   const live = protectedRevisionNames(status, [request.updateRevision, request.stableRevision, ...issued]);
-  await truncateHistory(ports, workload, revisions, live, signal);
+  await truncateHistory(ports, { ...workload, status } as GameWorkload, revisions, live, signal);
 }
 
 export const toStatusInput = (input: ObservedState['input'], plan: Plan, request: ReportRequest): StatusInput => ({

@@ -17,6 +17,7 @@ import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import type { MovedPods } from '../../core/workload/wave-events.ts';
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Sequences } from '../../crds/workload-status.ts';
 
@@ -122,6 +123,7 @@ export interface WorkloadObservation {
   recovered?: ResumePoint & { partial: boolean };
   /** Those in the status, for a workflow that has no state yet. */
   sequences?: Sequences;
+  hookCommands?: GameWorkloadStatus['hookCommands'];
   spec: RolloutSpec;
   moves: Move[];
   counts: Counts;

@@ -21,9 +21,10 @@ import type { EventNote } from '../util/events.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { conditionsOf } from './conditions.ts';
+import { findNewReplicaSet } from './find-new-replica-set.ts';
 import { hasCanaryAnnotation } from './forms.ts';
 import { findReplicaFailure, judgeDeployment } from './outcome.ts';
-import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
+import { sizeOf } from './replica-sets.ts';
 import { isCompleted, readRecord } from './rollout-record.ts';
 
 const RECENT_FAILURE_MS = 600_000;

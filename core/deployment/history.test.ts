@@ -1,13 +1,8 @@
 import { expect, it } from 'vitest';
 import { SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { findNewReplicaSet } from './find-new-replica-set.ts';
 import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
-import {
-  findNewReplicaSet,
-  REVISION_ANNOTATION,
-  REVISION_HISTORY_ANNOTATION,
-  ROLLBACK_ANNOTATION,
-  revisionOf,
-} from './replica-sets.ts';
+import { REVISION_ANNOTATION, REVISION_HISTORY_ANNOTATION, ROLLBACK_ANNOTATION, revisionOf } from './replica-sets.ts';
 
 const setsOf = (count: number) => new SimulatedDeployment({}, Array(count).fill(0)).sets;
 

@@ -2,9 +2,9 @@
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import type { EventNote } from '../util/events.ts';
+import { findNewReplicaSet } from './find-new-replica-set.ts';
 import { copiedAnnotations } from './new-replica-set.ts';
 import {
-  findNewReplicaSet,
   isActive,
   isObserved,
   lowestRevisionFirst,

@@ -1,5 +1,5 @@
 /** Reads the ReplicaSets of a Deployment. The annotations are those of the native controller and kubectl. */
-import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
@@ -77,20 +77,6 @@ export function comparable(template: PodTemplateSpec): string {
   const text = comparableCache.get(template) ?? canonicalJson(withoutUnset({ ...withoutHash(template) }));
   comparableCache.set(template, text);
   return text;
-}
-
-const imagesOf = ({ spec }: PodTemplateSpec): string => spec.containers.map(({ image }) => image).join();
-
-/**
- * The oldest ReplicaSet with the Deployment's template. The hash is only a name, so the native controller and Holdfast
- * recognize each other's ReplicaSets.
- */
-export function findNewReplicaSet({ spec }: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
-  // Comparing the images first rules out most revisions cheaply.
-  return sets
-    .filter((set) => imagesOf(set.spec.template) === imagesOf(spec.template))
-    .sort(oldestFirst)
-    .find((set) => comparable(set.spec.template) === comparable(spec.template));
 }
 
 /** A ReplicaSet is named `<Deployment>-<hash>`. Undefined for a pod of any other owner. */

@@ -88,7 +88,7 @@ describe('revisions', () => {
     ['C=3 B=2 A=1', 'r0'],
     ['B=2 A=1 C=3', 'r1'],
   ])('%s reuses %s', (text, name) => {
-    expect(findEqualRevision(history, templateOf(text), new Set())?.name).toBe(name);
+    expect(findEqualRevision(history, templateOf(text), new Set(), undefined)?.name).toBe(name);
   });
 
   it('keep the names that 0.8.0 gave them', () => {

@@ -158,7 +158,12 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
   const versioned = withRevisionTemplate(workload);
   const { template } = versioned.spec;
   const recorded = state.controllerRevisions;
-  const equal = findEqualRevision(toRevisions(recorded), template, getReferencedRevisionNames(live?.status));
+  const equal = findEqualRevision(
+    toRevisions(recorded),
+    template,
+    getReferencedRevisionNames(live?.status),
+    live?.status,
+  );
   const name = equal?.name ?? revisionName(workload.metadata.name, template, live?.status?.collisionCount ?? 0);
   const added = equal === null ? [newControllerRevision(versioned, nextRevisionNumber(recorded), name)] : [];
   const controllerRevisions = [...recorded, ...added];

@@ -2,6 +2,7 @@
 
 import { COMPUTE_GROUP } from '../../crds/api.ts';
 import type { BackupStatus, ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
+import type { RecordedServer } from '../../crds/compute/world-backup.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { ListedSnapshot } from './protocol.ts';
 import { ROOT_FILE, subjectOf, UEFI_FILE } from './record.ts';
@@ -14,6 +15,9 @@ export const FORGET_ANNOTATION = `${COMPUTE_GROUP}/forget`;
 export const RESTORE_OF_ANNOTATION = `${COMPUTE_GROUP}/restore-of`;
 /** On a claim whose restore has ended. Removing the other annotation is not enough, because a GitOps tool would put it back. */
 export const RESTORED_ANNOTATION = `${COMPUTE_GROUP}/restored`;
+
+export const serverOf = ({ spec, status }: ComputeNodeBackup): RecordedServer | undefined =>
+  status?.snapshot?.world?.server ?? spec.atStop?.server ?? status?.server;
 
 /** The snapshot that a claim was created for, until a guest may have written to the claim. */
 export function awaitedSnapshotOf(claim: KubernetesObject | undefined): string | undefined {

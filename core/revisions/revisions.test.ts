@@ -89,7 +89,7 @@ describe('templateOf', () => {
 describe('findEqualRevision', () => {
   it('matches a BCS revision to the template it was created from', () => {
     const [adopted] = toRevisions([object('lobby-abc', 3, bcsEncoding)]);
-    expect(findEqualRevision([adopted!], template('game:1'), NO_NAMES)).toBe(adopted);
+    expect(findEqualRevision([adopted!], template('game:1'), NO_NAMES, undefined)).toBe(adopted);
   });
 
   it.each([
@@ -98,19 +98,21 @@ describe('findEqualRevision', () => {
     ['finds nothing for a new template', [1, 2, 3], 'game:4', undefined],
     ['finds nothing in an empty history', [], 'game:1', undefined],
   ])('%s', (_name, list, image, want) => {
-    expect(findEqualRevision(buildRevisions(list), template(image), NO_NAMES)?.name).toBe(want);
+    expect(findEqualRevision(buildRevisions(list), template(image), NO_NAMES, undefined)?.name).toBe(want);
   });
 
   it('prefers the earliest created of several equal revisions, regardless of their numbers', () => {
     const old = recorded('old', 4, 'game:1', '2026-01-01T00:00:00Z');
     const young = recorded('young', 2, 'game:1', '2026-01-02T00:00:00Z');
     const revisions = [young, recorded('x', 5, 'game:2'), old];
-    expect(findEqualRevision(revisions, template('game:1'), NO_NAMES)).toBe(old);
+    expect(findEqualRevision(revisions, template('game:1'), NO_NAMES, undefined)).toBe(old);
   });
 
   it('prefers the newest revision to an equal older one, so that no pod is updated', () => {
     const newest = recorded('b', 2, 'game:1', '2026-01-02T00:00:00Z');
-    expect(findEqualRevision([recorded('a', 1, 'game:1'), newest], template('game:1'), NO_NAMES)).toBe(newest);
+    expect(findEqualRevision([recorded('a', 1, 'game:1'), newest], template('game:1'), NO_NAMES, undefined)).toBe(
+      newest,
+    );
   });
 });
 
@@ -129,7 +131,7 @@ describe('a revision that is being deleted', () => {
     ['does not match if the workload does not reference it', [terminating(one), two], NO_NAMES, undefined],
     ['loses to an equal revision that is not being deleted', [terminating(one), recorded('x', 2, 'game:1')], kept, 'x'],
   ])('%s', (_name, revisions, referenced, want) => {
-    expect(findEqualRevision(revisions, template('game:1'), referenced)?.name).toBe(want);
+    expect(findEqualRevision(revisions, template('game:1'), referenced, undefined)?.name).toBe(want);
   });
 
   it.each<[string, RecordedRevision[], RecordedRevision, boolean]>([
@@ -190,7 +192,10 @@ describe('revision numbers', () => {
     ['keeps only live revisions with limit 0', [1, 2, 3], ['r3'], 0, ['r1', 'r2']],
     ['prunes nothing below the limit', [1, 2], ['r2'], 10, []],
   ])('%s', (_name, list, live, limit, want) => {
-    expect(revisionsToDelete(buildRevisions(list), new Set(live), limit).map(({ name }) => name)).toEqual(want);
+    const all = list.map((number) => object(`r${number}`, number, { spec: { template: template(`game:${number}`) } }));
+    expect(revisionsToDelete(all, new Set(live), limit, () => false).map(({ metadata }) => metadata.name)).toEqual(
+      want,
+    );
   });
 });
 

@@ -12,6 +12,8 @@ import { queryAnnotation } from '../players/recorded-query.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate, equalTemplates } from '../pods/normalize-template.ts';
 import { equalGameTemplates } from '../pods/variable-order.ts';
+import { findRestartHold, type HoldStatus } from '../rollout/restart-hold.ts';
+import { versionOf } from '../rollout/skip-steps.ts';
 import { shortHash } from '../util/hash.ts';
 import { validLabels } from '../util/label-syntax.ts';
 import { type Fields, fieldsOf, isFields } from '../util/plain-json.ts';
@@ -91,12 +93,14 @@ const byAge = (left: RecordedRevision, right: RecordedRevision) =>
  * 2. The earliest created, regardless of its current number.
  * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
  *    A finalizer can keep it for days, and a new name would start a rollout.
+ * While the rollout in `status` holds restarts back, a restart of its target is that target.
  * Observing and recording must both use this function, or they could disagree and loop.
  */
 export function findEqualRevision<R extends RecordedRevision>(
   revisions: R[],
   template: PodTemplateSpec,
   referenced: ReadonlySet<string>,
+  status: HoldStatus | undefined,
 ): R | null {
   const newest = findNewestActive(revisions);
   const find = (isEqual: typeof equalTemplates): R | undefined => {
@@ -105,7 +109,10 @@ export function findEqualRevision<R extends RecordedRevision>(
     return equal.find((revision) => revision === newest) ?? oldest ?? equal.find(({ name }) => referenced.has(name));
   };
   // A history may have a revision for each order, and a revert must return to the one that it names.
-  return find(equalTemplates) ?? find(equalGameTemplates) ?? null;
+  const equal = find(equalTemplates) ?? find(equalGameTemplates) ?? null;
+  if (findRestartHold(status) === undefined || (equal && equal.name === status?.currentRevision)) return equal;
+  const held = revisions.find(({ name }) => name === status?.updateRevision);
+  return held && equalGameTemplates(versionOf(held.template), versionOf(template)) ? held : equal;
 }
 
 /** Until the ConfigMaps have been read for an edited spec, the workload stays with the revision that it had. */
@@ -116,7 +123,7 @@ export const findUpdateRevision = (
 ): RecordedRevision | null =>
   isConfigUnread(workload)
     ? (findNewestActive(revisions) ?? null)
-    : findEqualRevision(revisions, revisionTemplateOf(workload), referenced);
+    : findEqualRevision(revisions, revisionTemplateOf(workload), referenced, workload.status);
 
 const isActive = ({ terminating }: RecordedRevision): boolean => terminating === undefined;
 
@@ -165,17 +172,32 @@ export const oldestLiveRevision = <R extends Revision>(revisions: R[], inUse: Re
   [...revisions].sort(byNumber).find((revision) => inUse.has(revision.name));
 
 /**
- * Returns the revisions beyond the history limit, oldest first. Live revisions (stable, update or used by a pod) are
- * always kept and do not count against the limit.
+ * Returns the revisions of the versions beyond the history limit, oldest first, and then those of past restarts. Live
+ * revisions (stable, update or used by a pod) are always kept, and their versions do not count against the limit. A
+ * version keeps its first revision, which tells its age, its latest, and those that are needed.
  */
-export function revisionsToDelete<R extends { name: string; number: number }>(
-  revisions: R[],
+export function revisionsToDelete(
+  revisions: readonly ControllerRevision[],
   live: ReadonlySet<string>,
   historyLimit: number,
-): R[] {
-  const history = revisions.filter((revision) => !live.has(revision.name)).sort((a, b) => a.number - b.number);
-  return history.slice(0, Math.max(0, history.length - historyLimit));
+  isNeeded: (name: string) => boolean,
+): ControllerRevision[] {
+  const isLive = ({ metadata }: ControllerRevision): boolean => live.has(metadata.name);
+  const createdAt = ({ metadata }: ControllerRevision): string => metadata.creationTimestamp ?? '';
+  const active = revisions.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const latestFirst = active.sort((a, b) => b.revision - a.revision);
+  const versions = [...Map.groupBy(latestFirst, (each) => versionKeyOf(templateOf(each)) ?? each).values()];
+  const expired = versions.filter((version) => !version.some(isLive)).slice(historyLimit);
+  const restarts = versions.flatMap((version) => {
+    const first = version.reduce((oldest, each) => (createdAt(each) <= createdAt(oldest) ? each : oldest));
+    return expired.includes(version) ? [] : version.slice(1).filter((each) => each !== first && !isLive(each));
+  });
+  return [...expired.flat().reverse(), ...restarts.filter(({ metadata }) => !isNeeded(metadata.name))];
 }
+
+/** Equal for templates that differ only in a restart. */
+export const versionKeyOf = (template: PodTemplateSpec | null): string | undefined =>
+  template === null ? undefined : comparableTemplate(versionOf(template));
 
 /**
  * Generates `<workload>-<hash>`, truncated to fit a label value. `collisions` is the number of name collisions so far.

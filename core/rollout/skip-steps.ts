@@ -25,12 +25,16 @@ export function findSkipReason(canary: Canary, history: StableHistory, target: s
   return isRestart ? 'skipStepsOnRestart' : undefined;
 }
 
-/** What `previous` is once `next` has become stable. A return drops every revision that it passes. */
+/**
+ * What `previous` is once `next` has become stable. A return drops every revision that it passes. A version keeps only its
+ * last revision, so that restarts displace no other.
+ */
 export function previousAfter(history: StableHistory, next: string): string[] {
   const { stable, previous } = history;
   if (next === stable) return [...previous];
   const index = findPrevious(history, next);
-  return index < 0 ? [stable, ...previous] : previous.slice(index + 1);
+  if (index >= 0) return previous.slice(index + 1);
+  return [stable, ...previous.filter((name) => !isSameVersion(history, name, stable))];
 }
 
 /**
@@ -53,11 +57,15 @@ export function isSameVersion(
   ...names: [string, string]
 ): boolean {
   const [left, right] = names.map((name) => templates.get(name));
-  return left !== undefined && right !== undefined && isEqual(withoutRestart(left), withoutRestart(right));
+  return left !== undefined && right !== undefined && isEqual(versionOf(left), versionOf(right));
 }
 
-function withoutRestart(template: PodTemplateSpec): PodTemplateSpec {
+/** Comparisons are cached for each object, so a template always gives the same one. */
+const versionCache = new WeakMap<PodTemplateSpec, PodTemplateSpec>();
+
+/** The template without the annotations of a restart. */
+export function versionOf(template: PodTemplateSpec): PodTemplateSpec {
   const { [RESTARTED_AT]: at, [RESTARTED_IN_PLACE_AT]: inPlace, ...annotations } = template.metadata?.annotations ?? {};
-  // Comparisons are cached for each object.
-  return (at ?? inPlace) === undefined ? template : { ...template, metadata: { ...template.metadata, annotations } };
+  if ((at ?? inPlace) === undefined) return template;
+  return versionCache.getOrInsert(template, { ...template, metadata: { ...template.metadata, annotations } });
 }

@@ -1,7 +1,8 @@
-/** Detects from cached objects that a workload has more unused revisions than `revisionHistoryLimit` allows. */
+/** Detects from cached objects that a workload has more unused versions than `revisionHistoryLimit` allows. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { revisionOf } from '../pods/predicates.ts';
+import { revisionsToDelete } from '../revisions/revisions.ts';
 import type { PlanInput } from './plan/types.ts';
 
 const DEFAULT_REVISION_HISTORY_LIMIT = 10;
@@ -20,14 +21,15 @@ export function countExcessRevisions(input: PlanInput<GameWorkload>): number {
   const { workload, controllerRevisions = [], pods, unselected = [], issued, stableRevision, updateRevision } = input;
   const limit = getRevisionHistoryLimit(workload);
   const others = controllerRevisions.filter(
-    ({ metadata: { name, deletionTimestamp } }) =>
-      deletionTimestamp === undefined && name !== stableRevision && name !== updateRevision,
+    ({ metadata: { name } }) => name !== stableRevision && name !== updateRevision,
   );
   if (others.length <= limit) return 0;
-  const inUse = new Set([
+  const live = new Set([
     ...[...pods, ...unselected].map(revisionOf),
     ...issued.map(({ revision }) => revision),
     ...listPinnedRevisions(workload.status),
+    ...[stableRevision, updateRevision],
   ]);
-  return Math.max(0, others.filter(({ metadata }) => !inUse.has(metadata.name)).length - limit);
+  // Each restart prunes the revisions of earlier ones.
+  return revisionsToDelete(controllerRevisions, live, limit, () => true).length;
 }

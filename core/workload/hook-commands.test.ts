@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import {
+  adoptHookCommands,
   findHookCommandRejection,
   findNoOpRejection,
   pruneHookCommands,
   recordHookCommand,
   recordSpecRetry,
+  toStoredCommands,
 } from './hook-commands.ts';
 import { newWorkloadState, type RolloutLink } from './state.ts';
 
@@ -25,6 +27,17 @@ describe('lifecycle hook commands', () => {
     });
     expect(state.notices[0]).toBe('retry by ana: failed hooks of all pods will be retried');
     expect(state.notices[1]).toBe('skip (empty): failed hooks of pod a will be skipped');
+  });
+
+  it('pass to a new run, which may have got one already', () => {
+    const [lost, rebuilt] = [newWorkloadState(), newWorkloadState()];
+    lost.hookCommands.target = { revision: 'r2', sinceMs: 5 };
+    expect(toStoredCommands(lost.hookCommands)).toBeUndefined();
+    recordHookCommand(lost, 'retry', {}, 10);
+    recordHookCommand(lost, 'abort', { pod: 'a' }, 20);
+    recordHookCommand(rebuilt, 'skip', { pod: 'a' }, 30);
+    adoptHookCommands(rebuilt, toStoredCommands(lost.hookCommands));
+    expect(rebuilt.hookCommands).toEqual({ retriedAtMs: 10, pods: { a: { abortedAtMs: 20, skippedAtMs: 30 } } });
   });
 
   it('are kept for the last 100 pods', () => {

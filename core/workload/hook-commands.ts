@@ -1,10 +1,13 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import { getHookTypeForField } from '../hooks/lifecycle.ts';
 import { factsOf } from '../reasons.ts';
 import type { CommandInput } from '../rollout/types.ts';
 import type { HookCommandState, HookCommandTimes } from './plan/types.ts';
 import { addWorkloadNotice, type WorkloadState } from './state.ts';
+
+type StoredCommands = GameWorkloadStatus['hookCommands'];
 
 export const HOOK_COMMANDS = ['retry', 'skip', 'abort'] as const;
 export type HookCommand = (typeof HOOK_COMMANDS)[number];
@@ -66,6 +69,19 @@ function withPod(commands: HookCommandState, pod: string, times: HookCommandTime
   const { [pod]: before, ...others } = commands.pods ?? {};
   const pods = [...Object.entries(others), [pod, { ...before, ...times }] as const].slice(-MAX_POD_COMMANDS);
   return { ...commands, pods: Object.fromEntries(pods) };
+}
+
+/** What the status records. A new run finds the target and the retries of the spec by itself. */
+export function toStoredCommands({ target: _target, hooks: _hooks, ...commands }: HookCommandState): StoredCommands {
+  return Object.keys(commands).length > 0 ? commands : undefined;
+}
+
+/** A command that has reached the new run already is the later one. */
+export function adoptHookCommands(state: WorkloadState, stored: StoredCommands): void {
+  if (stored === undefined) return;
+  const { pods = {}, ...own } = state.hookCommands;
+  state.hookCommands = { ...stored, ...own };
+  for (const [pod, times] of Object.entries(pods)) state.hookCommands = withPod(state.hookCommands, pod, times);
 }
 
 /** A recent command may refer to a pod that has not been observed yet. */

@@ -19,6 +19,19 @@ export const memoryOf = ({ stableRevision, handled, sequences }: WorkloadState):
     ? undefined
     : { sequences: sequences?.known ?? NO_DECISION, stableRevision, generation: handled.generation };
 
+/** The answer to the query `memory`. */
+export interface QueriedMemory extends WorkloadMemory {
+  /** The number of the latest command for lifecycle hooks. */
+  command?: number;
+  /** Until its first report, a run does not know which hooks have failed. */
+  hasReported?: boolean;
+}
+
+export function queryMemoryOf(state: WorkloadState): QueriedMemory | undefined {
+  const memory = memoryOf(state);
+  return memory && { ...memory, command: state.sequences?.latest.command, hasReported: state.sent.shown !== '' };
+}
+
 export function adoptSequences(state: WorkloadState, stored: Sequences | undefined): void {
   const known = Object.values(stored ?? {});
   if (known.length > 0) state.sequences = { known, latest: { ...stored } };

@@ -1288,7 +1288,7 @@ spec:
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
                 revisionHistoryLimit:
-                  description: Number of unused ControllerRevisions to keep for rollback. Defaults to 10.
+                  description: Number of unused versions to keep for rollback. Revisions that differ only in a restart are one version. Defaults to 10.
                   type: integer
                   minimum: 0
                   maximum: 2147483647
@@ -1822,6 +1822,40 @@ spec:
                       description: The latest command for lifecycle hooks.
                       type: integer
                       format: int64
+                hookCommands:
+                  description: The commands for lifecycle hooks, from which a rebuilt workflow continues.
+                  type: object
+                  properties:
+                    retriedAtMs:
+                      description: The latest `retry`, in epoch milliseconds.
+                      type: integer
+                      format: int64
+                    skippedAtMs:
+                      description: The latest `skip`, in epoch milliseconds.
+                      type: integer
+                      format: int64
+                    abortedAtMs:
+                      description: The latest `abort`, in epoch milliseconds.
+                      type: integer
+                      format: int64
+                    pods:
+                      description: Those for one pod, by its name.
+                      type: object
+                      additionalProperties:
+                        type: object
+                        properties:
+                          retriedAtMs:
+                            description: The latest `retry`, in epoch milliseconds.
+                            type: integer
+                            format: int64
+                          skippedAtMs:
+                            description: The latest `skip`, in epoch milliseconds.
+                            type: integer
+                            format: int64
+                          abortedAtMs:
+                            description: The latest `abort`, in epoch milliseconds.
+                            type: integer
+                            format: int64
                 preDeleteHookCondition:
                   description: Pods that are waiting for their pre-delete hook.
                   maxItems: 10000

@@ -42,9 +42,12 @@ const rejected = (reason: string, message: string): CommandStatus => ({ phase: '
 
 const NOT_DELIVERED = expired(
   'NotDelivered',
-  'The Command expired before it could be delivered, and had no effect. No controller was leading, or it could not use Temporal, in the time allowed',
+  'The Command expired before it could be delivered, and had no effect. In the time allowed, no controller was leading, it could not use Temporal, or a workflow was still being rebuilt. Repeat the command',
 );
-const UNKNOWN = expired(OUTCOME_UNKNOWN, 'Temporal did not confirm the command, which may have taken effect');
+const UNKNOWN = expired(
+  OUTCOME_UNKNOWN,
+  'Temporal did not confirm the command, which may have taken effect. Check the status, and repeat the command if it has not',
+);
 const COPIED = expired('Copied', 'The Command is a copy of an earlier one, such as from a backup, and had no effect');
 
 /** @throws if the Command is still pending, and needs another attempt. */

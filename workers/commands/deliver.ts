@@ -26,6 +26,9 @@ const keyOf = ({ metadata: { namespace = '' }, spec }: Command): ObjectKey => ({
 /** A status has a decision within this time. Only the first attempt waits, because an abort may be next in line. */
 const STATUS_WAIT_MS = 2_000;
 
+const REPLACED =
+  'The workflow ended or was rebuilt before it got the command, which had no effect. Check the status, and repeat the command';
+
 /** @throws the errors of `Sender.send` and `Runs.awaitStored`. */
 export async function deliver(client: KubernetesClient, runs: Runs, command: StoredCommand): Promise<Applied> {
   const sender = new Sender(runs, command);
@@ -36,8 +39,14 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
   const rollout = route.rolloutId?.(key);
   const isFirst = status?.deliveries === undefined;
   const mayReachWorkload = spec.target.kind !== 'Deployment' && (spec.pod !== undefined || needsFailedHook(spec.verb));
-  if (rollout !== undefined) await runs.rebuildIfBehind(key as RolloutKey, 'rollout');
-  if (rollout !== undefined && mayReachWorkload) await runs.rebuildIfBehind(key as RolloutKey, 'workload');
+  const requireCurrent = async (workflow: 'workload' | 'rollout', isNeeded: boolean): Promise<void> => {
+    await runs.rebuildIfBehind(key as RolloutKey, workflow);
+    // After an earlier attempt, only the run that it has stored can get the command.
+    if (isNeeded && isFirst && (await runs.awaitsRebuild(key as RolloutKey, workflow)))
+      throw new Error(`the ${workflow} workflow has not been rebuilt yet`);
+  };
+  if (rollout !== undefined) await requireCurrent('rollout', spec.pod === undefined || spec.revision !== undefined);
+  if (rollout !== undefined && mayReachWorkload) await requireCurrent('workload', true);
   if (rollout !== undefined && spec.revision !== undefined && isFirst)
     await sender.requireRevision(rollout, spec.revision);
   // After an earlier attempt, the run may be the retried hook, or the wait that has followed the skipped one.
@@ -49,14 +58,14 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
     async send<Result>(workflowId: string) {
       const result = workflowId === excluded ? undefined : await sender.send<Result>(workflowId, input);
       // Any run may be due for a rebuild, unnoticed so far. A Release repeats its own verbs until the status has them.
-      if (result !== undefined && workflowId === rollout && ROLLOUT_COMMANDS.some((verb) => verb === spec.verb))
-        await runs.awaitStored(key as RolloutKey, sender.storedRun(rollout)!, isFirst ? STATUS_WAIT_MS : 0);
+      if (result !== undefined && rollout !== undefined && ROLLOUT_COMMANDS.some((verb) => verb === spec.verb))
+        await runs.awaitStored(key as RolloutKey, sender.storedRun(workflowId)!, isFirst ? STATUS_WAIT_MS : 0);
       return result;
     },
     deleteFailedLoader: async () => (command.isExpired() || !isFirst ? 0 : await deleteFailedLoader(client, key)),
   };
   const applied = await route.deliver(channel, key, spec.verb, input);
-  if (applied === undefined) throw new UserFacingError(route.describeMissing(key, runs.namespace));
+  if (applied === undefined) throw new UserFacingError(isFirst ? route.describeMissing(key, runs.namespace) : REPLACED);
   // The rollout keeps the command, so that an abort holds from the edit on.
   const deployment = spec.target.kind === 'Deployment' ? await findObject(client, deployments, key) : undefined;
   if (deployment === undefined || !isPausedForm(deployment)) return applied;

@@ -2,6 +2,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import { expect, test, vi } from 'vitest';
 import { memoryOf, sequenceOf } from '../../core/rollout/behind.ts';
+import type { QueriedMemory } from '../../core/workload/memory.ts';
 import type { Command, CommandSpec, CommandStatus } from '../../crds/command.ts';
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import { aCommand, at, CREATED_MS } from '../../test/support/fixtures/commands.ts';
@@ -37,7 +38,11 @@ class World {
     ...{ currentRevision: 'lobby-old', updateRevision: 'lobby-new' },
     sequences: { rollout: this.rollout.state.sequence },
   };
-  readonly workloadMemory = { sequences: [this.rollout.state.sequence], stableRevision: 'lobby-old', generation: 1 };
+  readonly workloadMemory: QueriedMemory = {
+    sequences: [this.rollout.state.sequence],
+    stableRevision: 'lobby-old',
+    generation: 1,
+  };
   readonly runs: Record<string, FakeRun[]> = { [WORKLOAD]: [], [ROLLOUT]: [] };
   readonly updates: string[] = [];
   readonly #results = new Map<string, string>();
@@ -88,12 +93,14 @@ class World {
     const notFound = () => Promise.reject(new WorkflowNotFoundError('not found', workflowId, runId));
     const type = workflowId === ROLLOUT ? 'rollout' : 'workload';
     return {
-      describe: async () => ({ ...run, type, status: { name: run.state }, closeTime: new Date(), raw: {} }),
+      describe: async () =>
+        run ? { ...run, type, status: { name: run.state }, closeTime: new Date(), raw: {} } : await notFound(),
       query: async () => (workflowId === ROLLOUT ? this.#rolloutMemory() : this.workloadMemory),
       terminate: async () => Object.assign(run, { state: 'TERMINATED' }),
       getUpdateHandle: () => ({ result: async () => this.#results.get(run.runId) ?? (await notFound()) }),
       executeUpdate: async (verb: 'abort') => {
         this.updates.push(run.runId);
+        if (workflowId === WORKLOAD) this.workloadMemory.command = Date.now();
         this.#results.set(run.runId, workflowId === ROLLOUT ? this.rollout.advanceTime(1).send(verb) : 'Done');
         return this.#results.get(run.runId);
       },
@@ -154,6 +161,69 @@ test("a Command for a pod's hook waits for the run that replaces a workload's wh
   expect(await world.attempt()).toBeUndefined();
   world.start(WORKLOAD, 'workload-2');
   world.workloadMemory.sequences = [world.status.sequences!.rollout!];
+  await world.attempt();
+  expect(world.updates).toEqual(['workload-2']);
+});
+
+test("a Command for a pod's hook is pending until the status has it", async () => {
+  const world = new World({ verb: 'abort', pod: 'lobby-a' });
+  expect(await world.attempt()).toMatchObject({ phase: 'Pending' });
+  world.status.sequences!.command = world.workloadMemory.command!;
+  world.workloadMemory.sequences.push(world.workloadMemory.command!);
   expect(await world.attempt()).toMatchObject({ phase: 'Applied' });
+  expect(world.updates).toEqual(['workload-1']);
+});
+
+test("a Command for a pod's hook has an unknown outcome if its run is rebuilt before the status has it", async () => {
+  const world = new World({ verb: 'abort', pod: 'lobby-a' });
+  setTimeout(() => world.start(WORKLOAD, 'workload-2'), 300);
+  expect(await world.attempt()).toMatchObject({ reason: 'OutcomeUnknown', message: expect.stringContaining('repeat') });
+});
+
+test.each([{}, { revision: 'lobby-new' }])(
+  'after a lost database, an abort with %j waits for the rollout',
+  async (spec) => {
+    const world = new World({ verb: 'abort', ...spec });
+    world.runs[ROLLOUT] = [];
+    expect(await world.attempt()).toBeUndefined();
+    world.start(ROLLOUT, 'rollout-2');
+    setTimeout(() => Object.assign(world.status, { conditions: ABORTED }), 300);
+    expect(await world.attempt()).toMatchObject({ phase: 'Applied' });
+    expect(world.updates).toEqual(['rollout-2']);
+  },
+);
+
+test('a Command that expires before the rebuild says to repeat it', async () => {
+  const world = new World({ verb: 'abort' });
+  world.runs[ROLLOUT] = [];
+  await world.attempt();
+  vi.setSystemTime(CREATED_MS + 3_600_000);
+  expect(await world.attempt()).toMatchObject({ phase: 'Expired', message: expect.stringContaining('Repeat') });
+});
+
+test.each<GameWorkloadStatus>([
+  { updateRevision: 'lobby-old' },
+  {
+    conditions: [
+      { type: 'Progressing', status: 'False', reason: 'InvalidTemplate' },
+    ] as GameWorkloadStatus['conditions'],
+  },
+])('with the status %j, no rollout is awaited', async (status) => {
+  const world = new World({ verb: 'abort' });
+  world.runs[ROLLOUT] = [];
+  Object.assign(world.status, status);
+  expect(await world.attempt()).toMatchObject({ phase: 'Rejected', message: expect.stringContaining('No rollout') });
+});
+
+test('a Command for a hook in the status waits until a new run has observed the pods', async () => {
+  const world = new World({ verb: 'abort', pod: 'lobby-a' });
+  world.status.preDeleteHookCondition = [{ podName: 'lobby-a' }];
+  world.runs[WORKLOAD] = [];
+  expect(await world.attempt()).toBeUndefined();
+  world.start(WORKLOAD, 'workload-2');
+  world.workloadMemory.hasReported = false;
+  expect(await world.attempt()).toBeUndefined();
+  world.workloadMemory.hasReported = true;
+  await world.attempt();
   expect(world.updates).toEqual(['workload-2']);
 });

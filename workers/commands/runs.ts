@@ -6,8 +6,9 @@ import type { RolloutKey } from '../../activities/rollout/types.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { hasResult } from '../../core/util/run-result.ts';
 import type { Delivery } from '../../crds/command.ts';
+import { rolloutId } from '../../workflows/ids.ts';
 import { isOldRun } from '../../workflows/old-formats.ts';
-import { isRolloutStored, rebuildIfBehind } from '../rebuild/behind.ts';
+import { awaitsRebuild, isHookCommandStored, isRolloutStored, rebuildIfBehind } from '../rebuild/behind.ts';
 import type { RebuildPorts } from '../rebuild/replace-run.ts';
 
 export interface OpenRun extends Delivery {
@@ -21,7 +22,9 @@ export interface Runs {
   findOpen(workflowId: string): Promise<OpenRun | undefined>;
   /** A workflow that is behind its object would take a command, and lose it when it is rebuilt. */
   rebuildIfBehind(key: RolloutKey, workflow: 'workload' | 'rollout'): Promise<void>;
-  /** Waits until the object has all that this rollout has decided. @throws NotStoredError, RunGoneError. */
+  /** Whether the object's status shows a rollout or a hook that the workflow lacks so far. */
+  awaitsRebuild(key: RolloutKey, workflow: 'workload' | 'rollout'): Promise<boolean>;
+  /** Waits until the object has all that this run has decided. @throws NotStoredError, RunGoneError. */
   awaitStored(key: RolloutKey, run: Delivery, waitMs: number): Promise<void>;
   /** Returns undefined if the run has closed. @throws UserFacingError if the workflow rejects the update. */
   update(run: Delivery, updateId: string, name: string, input: object): Promise<unknown>;
@@ -32,7 +35,7 @@ export interface Runs {
 /** The run was deleted, lost or terminated, so nobody knows which of its updates took effect. */
 export class RunGoneError extends Error {}
 
-/** The rollout has taken the command, but a rebuild would still drop it. */
+/** The workflow has taken the command, but a rebuild would still drop it. */
 export class NotStoredError extends Error {}
 
 const CALL_TIMEOUT_MS = 5_000;
@@ -65,14 +68,16 @@ export function createRuns(ports: RebuildPorts & { nowMs(): number }): Runs {
       return { workflowId, runId, firstRunId: raw.workflowExecutionInfo?.firstRunId || runId, memo };
     },
     rebuildIfBehind: (key, which) => rebuildIfBehind(ports, key, which),
+    awaitsRebuild: (key, which) => awaitsRebuild(ports, key, which),
     async awaitStored(key, { workflowId, runId, firstRunId }, waitMs) {
+      const isStored = workflowId === rolloutId(key) ? isRolloutStored : isHookCommandStored;
       for (const deadline = performance.now() + waitMs; ; await delay(POLL_INTERVAL_MS)) {
         const newest = await call(() => workflow.getHandle(workflowId).describe());
         const isSame = (newest?.raw.workflowExecutionInfo?.firstRunId || newest?.runId) === firstRunId;
         const run = isSame ? newest : await call(() => workflow.getHandle(workflowId, runId).describe());
         if (run !== undefined && hasResult(run)) return;
         if (run?.status.name !== 'RUNNING') throw new RunGoneError();
-        if (await isRolloutStored(ports, key, { workflowId, runId: run.runId })) return;
+        if (await isStored(ports, key, { workflowId, runId: run.runId })) return;
         if (performance.now() >= deadline)
           throw new NotStoredError("the target's status does not show the command yet");
       }

@@ -14,6 +14,7 @@ function retry(open: Partial<OpenRun>, { earlier, isExpired = false }: { earlier
     namespace: 'default',
     findOpen: async () => ({ ...FIRST, memo: MEMO, ...open }),
     rebuildIfBehind: async () => undefined,
+    awaitsRebuild: async () => false,
     awaitStored: async () => undefined,
     findResult: async () => earlier,
     async update({ runId }, updateId) {

@@ -7,12 +7,13 @@ import { listControlled, type Ports } from '../../activities/ports.ts';
 import { findStoredDecision } from '../../activities/rollout/behind.ts';
 import type { RolloutKey } from '../../activities/rollout/types.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
-import { revisionOf } from '../../core/pods/predicates.ts';
+import { showsPodHook, showsRollout } from '../../core/commands/open-work.ts';
+import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { isRolloutBehind, type RolloutMemory } from '../../core/rollout/behind.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { findOlderSide } from '../../core/workload/behind.ts';
-import type { WorkloadMemory } from '../../core/workload/memory.ts';
+import type { QueriedMemory, WorkloadMemory } from '../../core/workload/memory.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -105,6 +106,29 @@ export async function isRolloutStored(ports: RebuildPorts, key: RolloutKey, run:
   const stored = object && findStoredDecision(key, object);
   // While the template is invalid, the status names that revision, so only the numbers can agree.
   return stored !== undefined && (stored.position === memory?.position || stored.sequence === memory?.latest);
+}
+
+/** Like `isRolloutStored`, for a workload's commands. Nothing rebuilds the workflow of a deleted one. */
+export async function isHookCommandStored(ports: RebuildPorts, key: RolloutKey, run: Run): Promise<boolean> {
+  const { command = Number.POSITIVE_INFINITY } = (await queryMemory<QueriedMemory>(ports, run)) ?? {};
+  const workload = (await readObject(ports, key)) as GameWorkload | undefined;
+  if (workload === undefined || isTerminating(workload)) return true;
+  return (workload.status?.sequences?.command ?? 0) >= command;
+}
+
+/** Whether the status shows a rollout or a pod's hook that no run knows yet, so that a command would be refused. */
+export async function awaitsRebuild(
+  ports: RebuildPorts,
+  key: RolloutKey,
+  workflow: 'workload' | 'rollout',
+): Promise<boolean> {
+  const object = await readObject(ports, key);
+  if (object === undefined || isTerminating(object)) return false;
+  if (workflow === 'rollout') return showsRollout(key.kind, object) && !(await findOpenRun(ports, rolloutId(key)));
+  if (!showsPodHook((object as GameWorkload).status)) return false;
+  const run = await findOpenRun(ports, workloadId(key));
+  const memory = run && (await queryMemory<QueriedMemory>(ports, run));
+  return !memory || memory.hasReported === false;
 }
 
 async function checkWorkload(ports: RebuildPorts, key: RolloutKey): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type HookCommand,
   recordHookCommand,
 } from '../../core/workload/hook-commands.ts';
-import { memoryOf, recordSequence } from '../../core/workload/memory.ts';
+import { queryMemoryOf, recordSequence } from '../../core/workload/memory.ts';
 import { addWorkloadNotice } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { receiveCommand, toReason } from '../audit/commands.ts';
@@ -34,7 +34,7 @@ export function registerHandlers(context: WorkloadContext): void {
     description: 'Sets how far the rollout allows pods to be updated',
   });
   for (const command of HOOK_COMMANDS) registerCommand(context, command);
-  answerMemoryQuery(() => memoryOf(context.state));
+  answerMemoryQuery(() => queryMemoryOf(context.state));
   setDefaultSignalHandler((name) => ignoreMessage(context, `unknown signal ${name}: ${usageHint()}`));
   setDefaultUpdateHandler((name) => {
     throw rejectionFailure(`unknown update ${name}: ${usageHint()}`);

@@ -5,7 +5,7 @@
  */
 import { condition, makeContinueAsNewFunc, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
 import type { ObserveRequest, WorkloadKey, WorkloadObservation } from '../../activities/workload/types.ts';
-import { recordSpecRetry } from '../../core/workload/hook-commands.ts';
+import { adoptHookCommands, recordSpecRetry } from '../../core/workload/hook-commands.ts';
 import { adoptSequences } from '../../core/workload/memory.ts';
 import { PendingWork } from '../../core/workload/pending-work.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
@@ -196,6 +196,7 @@ class Reconciler {
     if (state.stableRevision === '') {
       state.stableRevision = observation.stableRevision;
       adoptSequences(state, observation.sequences);
+      adoptHookCommands(state, observation.hookCommands);
     }
     recordSpecRetry(state, spec, Date.now());
     resetBackoffs(state, observation);

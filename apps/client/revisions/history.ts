@@ -45,7 +45,7 @@ export function toHistory(workload: WorkloadView, entries: HistoryEntry[]): Hist
   const referenced = getReferencedRevisionNames({ currentRevision, updateRevision, canary });
   const update = isUnsettled(workload)
     ? undefined
-    : (findEqualRevision(entries, revisionTemplateOf(workload), referenced) ?? undefined);
+    : (findEqualRevision(entries, revisionTemplateOf(workload), referenced, status) ?? undefined);
   return { workload, entries, stable, update };
 }
 

@@ -1,8 +1,8 @@
 /** Presents a Deployment in the terms of a game workload. */
 
+import { findNewReplicaSet } from '../../../core/deployment/find-new-replica-set.ts';
 import { isPausedByUser } from '../../../core/deployment/forms.ts';
 import { findReplicaFailure, REPLICA_FAILURE } from '../../../core/deployment/outcome.ts';
-import { findNewReplicaSet } from '../../../core/deployment/replica-sets.ts';
 import { RECORD_CONDITION, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { readDeploymentHistory } from '../../../core/deployment/skip-steps.ts';
 import { readDeploymentWaiting } from '../../../core/deployment/waiting.ts';

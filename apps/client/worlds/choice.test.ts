@@ -45,6 +45,7 @@ const toWorld = (history: string, present: string): World => ({
 test.each([
   ['the last stop of the target', '0 1 1', '2', '1', '2'],
   ['a restart of the target', '1 1r', '2', '1', '1'],
+  ['the last of several restarts of the target', '1 1r 1r 2 2', '2', '1r', '2'],
   ['a target that is a restart', '1', '2', '1r', '0'],
   ['no early backup', '1 1:early', '2', '1', '0'],
   ['no damaged backup', '1 1:damaged', '2', '1', '0'],

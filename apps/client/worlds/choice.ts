@@ -1,10 +1,9 @@
 /** Chooses the revision and the backups of a rollback with worlds, from what has run on each world. */
 
 import { equalTemplates } from '../../../core/pods/normalize-template.ts';
-import { isGoodBackup } from '../../../core/restic/listed.ts';
+import { isGoodBackup, serverOf } from '../../../core/restic/listed.ts';
 import { isSameVersion } from '../../../core/rollout/skip-steps.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { RecordedServer } from '../../../crds/compute/world-backup.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 
 export interface World {
@@ -30,9 +29,6 @@ export interface Versions {
 
 export const timeOf = ({ metadata, status }: ComputeNodeBackup): number =>
   Date.parse(status?.snapshot?.takenAt ?? metadata.creationTimestamp ?? '');
-
-export const serverOf = ({ spec, status }: ComputeNodeBackup): RecordedServer | undefined =>
-  status?.snapshot?.world?.server ?? spec.atStop?.server ?? status?.server;
 
 export const revisionOf = (backup: ComputeNodeBackup): string | undefined => serverOf(backup)?.revision;
 

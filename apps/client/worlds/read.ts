@@ -2,7 +2,8 @@
 import { worldIdOf } from '../../../core/backups/worlds/observation.ts';
 import { listWriters, workloadOf } from '../../../core/backups/worlds/servers.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
-import { findNewReplicaSet, withoutHash } from '../../../core/deployment/replica-sets.ts';
+import { findNewReplicaSet } from '../../../core/deployment/find-new-replica-set.ts';
+import { withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { selects } from '../../../core/guards/select.ts';
 import { heldOrdinalsOf } from '../../../core/pods/held-ordinals.ts';

@@ -1,10 +1,11 @@
 /** The backups of the worlds of a game workload or a guard. */
 import { compareAge } from '../../../core/restic/backup.ts';
 import { describeLock, lockOf } from '../../../core/restic/claim-lock.ts';
+import { serverOf } from '../../../core/restic/listed.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
-import { serverOf, timeOf } from '../../client/worlds/choice.ts';
+import { timeOf } from '../../client/worlds/choice.ts';
 import { progressOf } from '../../client/worlds/stop.ts';
 import type { WorldBackupRow, Worlds } from '../protocol/pages.ts';
 import { badgeOf } from './badges.ts';

@@ -3,7 +3,7 @@ import { LOCK_LABEL } from '../../../crds/api.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { aServer, listedWorld, worldBackup } from '../../../test/support/fixtures/claim-backups.ts';
 import { toCompletedStatus } from '../../restic/listed.ts';
-import { planExpiry } from './retention.ts';
+import { listOutdated, planExpiry } from './retention.ts';
 
 const atStop = (revision: string, when = 'After') => ({ atStop: { when, server: aServer(revision) } });
 
@@ -24,7 +24,8 @@ test.each([
   ['an early backup stays if it is the last before another revision', 'Aba', [], []],
 ])('%s', (_, letters, expired, lastOfRevisions) => {
   const plan = planExpiry(history(letters));
-  expect([days(plan.expired), days(plan.lastOfRevisions)]).toEqual([expired, lastOfRevisions]);
+  const last = plan.lastOfRevisions.map(({ backup }) => backup);
+  expect([days(plan.expired), days(last)]).toEqual([expired, lastOfRevisions]);
 });
 
 test('the backups of a new claim displace none of an earlier claim of its name', () => {
@@ -41,4 +42,16 @@ test('failures displace no backup, and one with a lock stays', () => {
     ...[3, 4, 5, 6, 7, 8].map((day) => fail(day)),
   ]);
   expect([days(plan.failures), plan.expired]).toEqual([[3], []]);
+});
+
+/** `b` and `c` are restarts of `a`, and `y` of `x`. `o` has left the history. */
+const VERSIONS: Record<string, string> = { a: '1', b: '1', c: '1', x: '2', y: '2' };
+
+test.each([
+  ['a version keeps the backup of its last restart', 'abcxyyyyy', [4, 2, 1]],
+  ['a version outside the history keeps none', 'oaxxxxx', [1]],
+  ['a restart after a newer version displaces nothing', 'axbbbbb', []],
+])('%s', async (_, letters, outdated) => {
+  const readVersion = async ({ spec }: ComputeNodeBackup) => VERSIONS[spec.atStop?.server.revision ?? ''];
+  expect(days(await listOutdated(planExpiry(history(letters)).lastOfRevisions, readVersion))).toEqual(outdated);
 });

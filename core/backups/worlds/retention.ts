@@ -11,8 +11,8 @@ export interface Expiry {
   /** They have no data. */
   failures: ComputeNodeBackup[];
   expired: ComputeNodeBackup[];
-  /** The last of a revision before another one ran. Each expires once that revision has left the workload's history. */
-  lastOfRevisions: ComputeNodeBackup[];
+  /** The last of a revision before `next` ran. `listOutdated` says which of them expire. */
+  lastOfRevisions: { backup: ComputeNodeBackup; next: ComputeNodeBackup }[];
 }
 
 const revisionOf = (backup: ComputeNodeBackup | undefined): string | undefined => backup?.spec.atStop?.server.revision;
@@ -30,7 +30,9 @@ function planWorld(good: ComputeNodeBackup[]): Omit<Expiry, 'failures'> {
   const early = good.filter((backup) => backup.spec.atStop?.when === 'Before' && isFollowed(backup, good));
   return {
     expired: [...early, ...old.filter((backup) => isFollowed(backup, stops))],
-    lastOfRevisions: old.filter((backup) => !isFollowed(backup, stops)),
+    lastOfRevisions: old
+      .filter((backup) => !isFollowed(backup, stops))
+      .map((backup) => ({ backup, next: stops[stops.indexOf(backup) - 1]! })),
   };
 }
 
@@ -42,4 +44,17 @@ export function planExpiry(backups: readonly ComputeNodeBackup[]): Expiry {
     expired: plans.flatMap(({ expired }) => expired),
     lastOfRevisions: plans.flatMap(({ lastOfRevisions }) => lastOfRevisions),
   };
+}
+
+/** A revision's last backup stays until that has left the history, and so has no version, or a restart of it has a backup. */
+export async function listOutdated(
+  lastOfRevisions: Expiry['lastOfRevisions'],
+  readVersion: (backup: ComputeNodeBackup) => Promise<string | undefined>,
+): Promise<ComputeNodeBackup[]> {
+  const outdated: ComputeNodeBackup[] = [];
+  for (const { backup, next } of lastOfRevisions) {
+    const version = await readVersion(backup);
+    if (version === undefined || version === (await readVersion(next))) outdated.push(backup);
+  }
+  return outdated;
 }

@@ -17,6 +17,7 @@ import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
+import { toStoredCommands } from '../hook-commands.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
 import { readStableHistory } from '../skip-steps.ts';
@@ -72,6 +73,8 @@ export function computeStatusWithoutLists(input: StatusInput): GameWorkloadStatu
     config: hasConfig(workload) ? previous.config : undefined,
     prewarm: assessPrewarm(input.planInput).status,
     sequences: input.sequences ?? previous.sequences,
+    // Only a workflow that has taken over the stored commands has sequences.
+    hookCommands: input.sequences ? toStoredCommands(input.planInput.gates) : previous.hookCommands,
     consumedResume: mergeConsumedResumes(input),
   });
   const previousRevisions = [...readStableHistory(input.planInput).previous];

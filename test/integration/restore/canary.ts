@@ -57,6 +57,7 @@ export class Canary {
   }
 
   setImage = (tag: number) => this.#patch({ template: this.#template(tag) });
+  annotate = (annotations: Record<string, string>) => this.#patch({ template: { metadata: { annotations } } });
   scale = (replicas: number) => this.#patch({ replicas });
   deletePod = async () => this.#client.delete(pods, (await this.#listPods())[0]!.metadata);
 

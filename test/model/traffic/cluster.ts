@@ -1,8 +1,10 @@
 /** One Deployment with its ReplicaSets, Services and routes, and the parts of Kubernetes that act on them. */
+
+import { findNewReplicaSet } from '../../../core/deployment/find-new-replica-set.ts';
 import { type DeploymentMode, hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
 import { HELD_LABEL, isHeldAs } from '../../../core/deployment/held.ts';
 import { buildReplicaSet } from '../../../core/deployment/new-replica-set.ts';
-import { availableOf, findNewReplicaSet, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
+import { availableOf, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import { type RolloutRecord, readRecord } from '../../../core/deployment/rollout-record.ts';
 import type { DeploymentInput } from '../../../core/deployment/types.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';

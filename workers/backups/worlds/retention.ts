@@ -1,13 +1,14 @@
 /** The leader asks a repository to forget the backups that core/backups/worlds/retention.ts lets expire. */
 
-import { planExpiry } from '../../../core/backups/worlds/retention.ts';
+import { listOutdated, planExpiry } from '../../../core/backups/worlds/retention.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
+import { withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { isActive } from '../../../core/pods/predicates.ts';
 import { isSettled } from '../../../core/restic/backup.ts';
 import { FORGET_ANNOTATION } from '../../../core/restic/listed.ts';
 import { earlyBackupOf } from '../../../core/restic/on-stop.ts';
+import { templateOf, versionKeyOf } from '../../../core/revisions/revisions.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -32,13 +33,15 @@ export function expireStopBackups(ports: StopPorts): () => void {
     async reconcile(key, signal) {
       const [pod, observation] = [servers.get(key), observeStops(ports, key.namespace)];
       if (pod === undefined || observation === undefined || !isActive(pod)) return;
-      const hasRevision = async ({ spec: { atStop } }: ComputeNodeBackup): Promise<boolean> => {
+      const readVersion = async ({ spec: { atStop } }: ComputeNodeBackup): Promise<string | undefined> => {
         const { workload = '', revision: name = '' } = atStop?.server ?? {};
-        const type = workload.startsWith('Deployment/') ? replicaSets : controllerRevisions;
-        return (
-          (await findObject<KubernetesObject>(client, type, { namespace: key.namespace, name }, { signal })) !==
-          undefined
-        );
+        const ref = { namespace: key.namespace, name };
+        if (workload.startsWith('Deployment/')) {
+          const set = await findObject(client, replicaSets, ref, { signal });
+          return set && versionKeyOf(withoutHash(set.spec.template));
+        }
+        const revision = await findObject(client, controllerRevisions, ref, { signal });
+        return revision && (versionKeyOf(templateOf(revision)) ?? name);
       };
       for (const claim of listOwnClaims(pod)) {
         const { failures, expired, lastOfRevisions } = planExpiry(observation.listBackups(claim));
@@ -46,7 +49,7 @@ export function expireStopBackups(ports: StopPorts): () => void {
           await remove(client, computeNodeBackups, metadata, { uid: metadata.uid, signal });
         // A stop would have to wait for the repository.
         if (earlyBackupOf(pod) !== undefined || observation.locks.some((lock) => !isSettled(lock))) continue;
-        for (const backup of lastOfRevisions) if (!(await hasRevision(backup))) expired.push(backup);
+        expired.push(...(await listOutdated(lastOfRevisions, readVersion)));
         for (const { metadata, status } of expired) {
           const annotations = { [FORGET_ANNOTATION]: status?.snapshot?.id };
           await client.patch(computeNodeBackups, metadata, mergePatch(metadata, { metadata: { annotations } }), {
