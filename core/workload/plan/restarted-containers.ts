@@ -1,15 +1,23 @@
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { getPendingPatch, isInBcsGracePeriod } from '../../pods/in-place/container-writes.ts';
 import { diffRevisions } from '../../pods/in-place/diff.ts';
+import type { Revision } from '../../pods/new-pod.ts';
 import type { PodView } from './pod-view.ts';
-import type { PlanSnapshot } from './snapshot.ts';
+import type { PlanInput } from './types.ts';
+
+/** The part of a `PlanSnapshot` that is known before its hold. */
+export interface KnownRevisions {
+  input: PlanInput<GameWorkload>;
+  revisions: ReadonlyMap<string, Revision>;
+}
 
 /**
  * The containers that an in-place update to `revision` may restart, with those that an unfinished update has left for
  * later. Undefined if that is unknown.
  */
 export function listRestarts(
-  { revisions, input }: PlanSnapshot,
+  { revisions, input }: KnownRevisions,
   view: PodView,
   revision: string,
 ): string[] | undefined {

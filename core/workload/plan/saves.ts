@@ -4,17 +4,19 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { terminationGraceSecondsOf } from '../../pods/containers.ts';
+import { isAnyRunning } from '../../pods/game-containers.ts';
 import { findLostSave, findSlowStop } from '../../pods/game-end.ts';
 import { findLongerGrace } from '../../pods/grace-period.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { deletionRequestedAtMs, revisionOf } from '../../pods/predicates.ts';
 import { describeSaveWait, describeUnseenStop, hasSaveToLose } from '../../pods/saves.ts';
-import { hasWorld } from '../../pods/worlds.ts';
+import { hasWorld, listWriters } from '../../pods/worlds.ts';
 import { factsOf } from '../../reasons.ts';
 import { isControlledBy } from '../../util/ownership.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import type { Saves } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
+import { type KnownRevisions, listRestarts } from './restarted-containers.ts';
 import type { RolloutHold } from './rollout-hold.ts';
 import type { Blocker, Move, Plan, PlanInput } from './types.ts';
 
@@ -103,9 +105,28 @@ export function addPlannedStops(
   return stopping.length > 0 ? { revision, stopping } : undefined;
 }
 
+type Watched = KnownRevisions & { saves: Saves | undefined; target: string };
+
+/**
+ * Whether the pod's update in place has begun, and must not yet stop a container that writes to its world. A restart of
+ * another server does not hold it, because the patches of one batch are seconds apart.
+ */
+export function waitsForSave(watched: Watched, view: PodView): boolean {
+  const { saves, target } = watched;
+  const { stage, pod, name } = view;
+  if (saves?.revision !== target || saves.isSkipped || (stage.stage !== 'grace' && stage.stage !== 'next'))
+    return false;
+  if (saves.kill ? saves.kill.pod === name : saves.stopping.every(({ sinceMs }) => sinceMs === undefined)) return false;
+  const restarts = listRestarts(watched, view, stage.stage === 'grace' ? stage.revision : view.revision);
+  return isAnyRunning(
+    pod,
+    listWriters(pod).filter((writer) => restarts?.includes(writer) ?? true),
+  );
+}
+
 /** A return to the stable revision is never held, and neither is a rollout that has no save left to lose. */
-export function holdForSaves(hold: RolloutHold, saves: Saves | undefined, old: PodView[], target: string): RolloutHold {
-  if (saves?.revision !== target || saves.isSkipped || !old.some(({ pod }) => hasWorld(pod))) return hold;
+export function holdForSaves(hold: RolloutHold, { saves, target }: Watched, toStop: PodView[]): RolloutHold {
+  if (saves?.revision !== target || saves.isSkipped || !toStop.some(({ pod }) => hasWorld(pod))) return hold;
   const { kill, stopping } = saves;
   if (kill === undefined) {
     const { pod } = stopping[0]!;

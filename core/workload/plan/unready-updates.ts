@@ -6,6 +6,7 @@ import { describeContainerFailure } from '../../pods/predicates.ts';
 import { isCompleted, listAwaitedPods } from './hooks/post-update.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { wasSilentBeforeUpdate } from './rollout-hold.ts';
+import { waitsForSave } from './saves.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 
 /** A pod may be out of service for its own hook or its own players. That is a wait too, unless the pod also fails. */
@@ -23,11 +24,12 @@ export const isBeingRolledOut = ({ input, isFrozen, prewarm, target }: PlanSnaps
   revision === target && input.allowance !== null && !isFrozen && !prewarm.isHolding;
 
 /** The hook of a drain leaves no mark. */
-function hasOutsideCause({ input }: PlanSnapshot, view: PodView): boolean {
+function hasOutsideCause(snapshot: PlanSnapshot, view: PodView): boolean {
   const { pod } = view;
-  const isDrained = input.nodes[pod.spec.nodeName ?? '']?.leavingTaints !== undefined;
+  const isDrained = snapshot.input.nodes[pod.spec.nodeName ?? '']?.leavingTaints !== undefined;
   const isFailing = isUnanswered(playerStateOf(pod)) || describeContainerFailure(pod) !== undefined;
-  return isOnUnreachableNode(view) || (isDrained && !isFailing) || wasSilentBeforeUpdate(pod);
+  const isHeld = isDrained || waitsForSave(snapshot, view);
+  return isOnUnreachableNode(view) || (isHeld && !isFailing) || wasSilentBeforeUpdate(pod);
 }
 
 export function listUnreadyUpdates(snapshot: PlanSnapshot): PodView[] {

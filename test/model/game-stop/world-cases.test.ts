@@ -194,3 +194,27 @@ it.each([
   await holdfast.step();
   expect(holdfast.plan?.moves).toContainEqual(expect.objectContaining({ act: 'create', pod: 'lobby-0' }));
 });
+
+const BEGUN_UPDATES = [
+  ['its grace period', 'grace', 'none', 'r2'],
+  ['its new configuration', 'plain', 'restart', 'r5'],
+] as const;
+
+it.each(BEGUN_UPDATES.flatMap((each) => (['slow', 'ignored'] as const).map((sigterm) => [...each, sigterm] as const)))(
+  'a server that only awaits %s (%s, %s, %s) is not restarted beside the %s save of a deleted one',
+  async (_, gate, config, target, sigterm) => {
+    const features = { ...SHARDS, strategy: 'InplaceUpdate', gate, config, sigterm } as const;
+    const { script, world, holdfast, violations } = await start(features, 2);
+    script.edit({ podManagementPolicy: 'Parallel' });
+    // A new variable needs a new pod, so one server leaves r6 by a deletion.
+    Object.assign(holdfast, { target: 'r6', partition: 1 });
+    world.volumes.isBadSave = () => false;
+    await script.run(() => script.revisions.join() === 'r1,r6' && holdfast.plan?.reached === true);
+    world.volumes.isBadSave = () => true;
+    const countStops = () => world.trace.filter((line) => line.includes('lobby-0 gets SIGTERM')).length;
+    Object.assign(holdfast, { target, partition: 0 });
+    await script.run();
+    expect([violations, countStops()], world.trace.join('\n')).toEqual([[], sigterm === 'slow' ? 1 : 0]);
+    expect(holdfast.plan?.blockers.filter(({ runsClock }) => runsClock)).toEqual([]);
+  },
+);
