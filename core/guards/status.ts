@@ -17,7 +17,7 @@ import { readAttention, toAttentionCondition } from '../outcome/attention.ts';
 import type { ClosedPath } from '../paths/findings.ts';
 import { waitingSinceOf } from '../players/deadline.ts';
 import { SILENT_AFTER_MS } from '../players/label.ts';
-import { describeUnseen, hasUnseenPlayers, mayHideGame } from '../players/unseen.ts';
+import { describeSilence, hasUnseenPlayers, mayHideGame } from '../players/unseen.ts';
 import { classifyContainers, startedAtMs } from '../pods/game-containers.ts';
 import { findSlowStop } from '../pods/game-end.ts';
 import { isOccupiedOrSilent, isUnanswered, playerStateOf, playersSinceMs } from '../pods/player-state.ts';
@@ -229,9 +229,9 @@ function listStalls(state: GuardState, around: GuardSurroundings, listed: Guarde
     const message = `HookRun ${removalRunName(pod, asWorkload(guard))} has failed, and is repeated. To stop pod ${pod.metadata.name} after one more attempt, even if that fails: \`${forceCommand(guard.metadata.namespace, [pod.metadata.name])}\`.`;
     findings.push({ reason: 'HookFailed', message });
   }
-  const silent = servers.filter((server) => needsPerson(state, server, listed)).map(({ pod }) => pod.metadata.name);
+  const silent = servers.filter((server) => needsPerson(state, server, listed)).map(({ pod }) => pod);
   if (silent.length > 0) {
-    const message = `The query of spec.players gets no answer (correct it, or set its maxWaitSeconds), so ${describeUnseen(guard.metadata.namespace, silent)}.`;
+    const message = `${describeSilence(silent, asWorkload(guard))}.`;
     findings.push({ reason: 'ServerSilent', message });
   }
   const recreated = servers.find(

@@ -34,6 +34,15 @@ export function mayHideGame(pod: Pod, workload: WorkloadOrGuard): boolean {
   return hasHadPlayers(pod) && !isAnyRunning(pod, likely) && isAnyRunning(pod, all);
 }
 
+/** The message of `ServerSilent`, without its period. */
+export function describeSilence(pods: readonly Pod[], workload: WorkloadOrGuard): string {
+  const fix = pods.every((pod) => hasUnseenPlayers(pod, workload))
+    ? 'correct it, or set its maxWaitSeconds'
+    : 'if the game has stopped, name only the game in spec.players.containers';
+  const names = pods.map(({ metadata }) => metadata.name).sort();
+  return `The query of spec.players gets no answer (${fix}), so ${describeUnseen(workload.metadata.namespace, names)}`;
+}
+
 /** `names` are sorted. */
 export function describeUnseen(namespace: string | undefined, names: readonly string[]): string {
   const { length } = names;

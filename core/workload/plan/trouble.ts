@@ -5,7 +5,7 @@ import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
 import { SILENT_AFTER_MS } from '../../players/label.ts';
-import { describeUnseen, hasUnseenPlayers, mayHideGame } from '../../players/unseen.ts';
+import { describeSilence, mayHideGame } from '../../players/unseen.ts';
 import { classifyContainers, isAnyRunning, startedAtMs } from '../../pods/game-containers.ts';
 import { isWaitMark } from '../../pods/marks.ts';
 import { playerStateOf, playersSinceMs } from '../../pods/player-state.ts';
@@ -70,11 +70,10 @@ function checkSilence(snapshot: PlanSnapshot): PodTrouble[] {
   });
   const due = silent.filter(({ dueAtMs }) => dueAtMs <= nowMs);
   if (due.length === 0) return silent.map(({ dueAtMs }) => ({ recheckAtMs: dueAtMs }));
-  const fix = due.every(({ pod }) => hasUnseenPlayers(pod, workload))
-    ? 'correct it, or set its maxWaitSeconds'
-    : 'if the game has stopped, name only the game in spec.players.containers';
-  const unseen = describeUnseen(workload.metadata.namespace, due.map(({ name }) => name).sort());
-  const message = `The query of spec.players gets no answer (${fix}), so ${unseen}`;
+  const message = describeSilence(
+    due.map(({ pod }) => pod),
+    workload,
+  );
   return [{ trouble: { reason: 'ServerSilent', message } }];
 }
 

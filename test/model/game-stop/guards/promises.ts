@@ -309,10 +309,13 @@ export class Promises {
     const { world } = this.#cluster;
     const { uid } = pod.metadata;
     const facts = this.#ledger.factsOf(pod);
-    const { players, isFrozen, isRefusing } = world.serverOf(pod);
+    const { players, isFrozen, isRefusing, countedAtMs } = world.serverOf(pod);
     const isMute = isUp(pod, 'game') && Boolean(isFrozen || isRefusing);
     const state = !isUp(pod, 'game') ? 'down' : isMute ? 'mute' : players.length > 0 ? 'occupied' : 'empty';
-    const isUnknown = world.draw.players === 'none' && state === 'down' && pod.spec.containers.length > 1;
+    // From outside, what has crashed may be a proxy, and the sidecar may hold the world of those who have played.
+    const mayHoldWorld = world.draw.players === 'all' && countedAtMs !== undefined && isUp(pod, 'side');
+    const isUnknown =
+      state === 'down' && (mayHoldWorld || (world.draw.players === 'none' && pod.spec.containers.length > 1));
     const needsPerson = isUnknown || (isMute && !this.#goesByItself(pod));
     const isWanted = by !== undefined || this.#cluster.runsOf(pod).length > 0;
     if (isWanted && needsPerson && !isAnnotated(pod) && this.#asksForPerson(pod)) {

@@ -2,8 +2,10 @@
 import { expect, test } from 'vitest';
 import { playerStateOf } from '../../../../core/pods/player-state.ts';
 import { useTestClock } from '../../../support/test-clock.ts';
+import { isUp } from '../containers.ts';
 import type { Cluster } from './cluster.ts';
 import { attentionOf, create, listVersions, run, setPlayers, start } from './fixture.ts';
+import { versionOf } from './native.ts';
 
 useTestClock('manual');
 
@@ -105,5 +107,33 @@ test.each(['timed', 'none'] as const)(
       for (const { metadata } of cluster.runsOf(cluster.pods[0]!)) runs.add(metadata.uid);
     }
     expect(runs.size).toBe(preDelete === 'none' ? 1 : 2);
+  },
+);
+
+test.each([
+  ['all', 1, true],
+  ['all', 0, false],
+  ['named', 1, false],
+] as const)(
+  'a game that keeps crashing beside its sidecar, with %s containers and after %i players, needs a person: %s',
+  async (players, count, needsPerson) => {
+    const cluster = create({ sidecar: 'first', players, preDelete: 'none' });
+    const { world } = cluster;
+    await run(cluster, 20);
+    setPlayers(cluster, count);
+    await run(cluster, 12);
+    world.isBadVersion = (pod) => versionOf(pod) === 0;
+    world.faults.add('gameCrash');
+    while (isUp(cluster.pods[0]!, 'game')) await run(cluster, 1);
+    world.faults.clear();
+    cluster.apply({ version: 1 });
+    let messages = '';
+    for (let step = 0; step < 80; step += 1) {
+      await run(cluster, 1);
+      messages += attentionOf(cluster)?.message ?? '';
+    }
+    expect(listVersions(cluster), world.trace.join('\n')).toEqual([1]);
+    expect(world.trace.join().includes('a person lets')).toBe(needsPerson);
+    expect(messages.includes('name only the game in spec.players.containers')).toBe(needsPerson);
   },
 );
