@@ -23,7 +23,7 @@ const STORED_CAUSES = { restart: 'Restart', deletedOwner: 'WorkloadDeletion', ta
 /** @throws ApiError, unless the removal is forced. The leader then records what it sees. */
 export async function recordRemoval(ports: PodRemovalPorts, removal: AllowedRemoval, signal: AbortSignal): Promise<void> {
   const { stop, request } = removal;
-  const server = { ...removal, pod: stop.pod, workload: stop.workload, nowMs: ports.nowMs() };
+  const server = { ...removal, pod: stop.pod, workload: stop.workload, nowMs: ports.clocks.serverMs() };
   if (ports.storeRecord === undefined || !isRecorded(server)) return;
   // Holdfast repeats a request to give it a longer grace period.
   const isFallback = request?.user?.startsWith(`system:serviceaccount:${ports.ownNamespace}:holdfast`);

@@ -31,11 +31,15 @@ function chooseMode(backup: ComputeNodeBackup, observation: StopObservation): Lo
   if (stop?.hold && hasSucceeded) return mode;
   const object = observation.findClaim(claim);
   if (object === undefined || isTerminating(object) || hasLaterStop(backup, observation)) return undefined;
-  const restored = findLaterRestore(backup, observation)?.spec.restore?.backup;
-  if (restored !== undefined) {
-    // A rollback that has failed still keeps the wrong revision out once a plain restore has undone or repeated it.
-    if (stop?.revisions === undefined || hasSucceeded) return undefined;
-    if (restored === metadata.name && mode !== 'except') return 'only';
+  const later = findLaterRestore(backup, observation)?.spec;
+  if (later !== undefined) {
+    // A rollback that has failed still keeps the wrong revision out after a plain restore.
+    if (stop?.revisions === undefined || hasSucceeded || later.stop?.revisions) return undefined;
+    const restored = later.restore?.backup;
+    const source = observation.listBackups(claim).find((each) => each.metadata.name === restored);
+    const writer = source?.status?.snapshot?.world?.server?.revision;
+    const mayBeConverted = restored !== restore?.backup && (writer === undefined || stop.revisions.includes(writer));
+    if (mayBeConverted && mode !== 'except') return 'only';
     if (restored !== restore?.backup || mode === 'only') return undefined;
     if (mode === 'all') return 'except';
   }
