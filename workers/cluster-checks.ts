@@ -10,6 +10,7 @@ import { isPermanentTlsError } from '../kubernetes/connection-errors.ts';
 import { isApiError, isApiServerOutage } from '../kubernetes/errors.ts';
 import { crdNameOf } from '../kubernetes/missing-crds.ts';
 import {
+  auditRecords,
   commands,
   computeBackupRepositories,
   computeBackupSchedules,
@@ -34,6 +35,7 @@ import {
 import { canI } from '../kubernetes/self-review.ts';
 
 const TYPES = [
+  auditRecords,
   gameDeployments,
   gameStatefulSets,
   hookTemplates,

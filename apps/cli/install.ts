@@ -129,8 +129,7 @@ export function addInstallCommand(program: Command): void {
       `with --deployments=opt-in, the comma-separated user names of the native Deployment controller (default: ${NATIVE_CONTROLLER_USERS.join()})`,
       parseUserNames,
     )
-    // The manual of 0.9.0 shows it. The controller now always has that permission.
-    .addOption(new Option('--write-paused').hideHelp())
+    .addOption(new Option('--write-paused', 'has no effect: the controller always has that permission').hideHelp())
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addVmInstallOptions(command))).action((flags: InstallFlags) => install(flags));
 }
