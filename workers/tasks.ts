@@ -146,7 +146,8 @@ export const TASKS = {
   'kept-disks': {
     runsOn: 'leader',
     file: 'compute-node/compute-disks.ts',
-    writes: 'ComputeDisks; erases the disk of a deleted one, and creates the ComputeNodes that move kept disks',
+    writes:
+      'ComputeDisks and the ComputeNodes that move kept disks; starts the erasure of a deleted ComputeDisk, and deletes its spent pod',
   },
   'node-holds': {
     runsOn: 'leader',
@@ -156,7 +157,7 @@ export const TASKS = {
   'claim-erasure': {
     runsOn: 'leader',
     file: 'compute-node/discarded-claims.ts',
-    writes: 'erases a discarded PersistentVolumeClaim with a pod, and deletes both',
+    writes: 'starts the workflow that erases a discarded PersistentVolumeClaim',
   },
   'restic-cleanup': {
     runsOn: 'leader',

@@ -19,6 +19,8 @@ export const hookRunId = (namespace: string, name: string): string => objectWork
 /** `computenode/default/db-1` */
 export const computeNodeId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenode/${namespace}/${name}`;
+/** `computedisk/default/vm-db-1` or `persistentvolumeclaim/default/backup-monday-stage`: one run per erasure. */
+export const erasureId = ({ kind, namespace, name }: ObjectKey): string => objectWorkflowId(kind, namespace, name);
 /** `computenodebackup/default/db-monday` */
 export const computeNodeBackupId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenodebackup/${namespace}/${name}`;

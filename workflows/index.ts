@@ -6,6 +6,7 @@ export { computeBackupSchedule } from './backups/compute-backup-schedule.ts';
 export { computeNodeBackup } from './backups/compute-node-backup.ts';
 export { clusterIdentity as doorbell } from './cluster-identity/cluster-identity.ts';
 export { computeNode } from './compute-node/compute-node.ts';
+export { diskErasure } from './compute-node/disk-erasure.ts';
 export { deployment } from './deployment/deployment.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { notification } from './notifier/notification.ts';

@@ -16,7 +16,7 @@ export const NOTIFICATION_QUEUE = 'holdfast-notifications';
 export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
 /** Nothing polls it. The health check's workflow only stores signals. */
 export const WRITE_CHECK_QUEUE = 'holdfast-write-check';
-/** The steps of ComputeNodes and ComputeNodeBackups. */
+/** The steps of ComputeNodes, ComputeNodeBackups and erasures. */
 export const VM_QUEUE = 'holdfast-vm';
 /** Syncs of apps/v1 Deployments. */
 export const DEPLOYMENT_QUEUE = 'holdfast-deployments';

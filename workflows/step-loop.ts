@@ -1,4 +1,4 @@
-/** What the workflows of a VM and of a backup share. Each runs one short activity for each step. */
+/** What the workflows of a VM, a backup and an erasure share. Each runs one short activity for each step. */
 import {
   type ActivityOptions,
   condition,

@@ -1,10 +1,11 @@
 /** Reads and writes the restic pods of one cluster, and their Secrets. Every write is idempotent. */
 
+import { DATA_OF_LABEL } from '../../core/compute-node/disks/discarded-claim.ts';
 import { withoutInjected } from '../../core/pods/without-injected.ts';
 import { AGENT_ACCOUNT, RESTIC_ACCOUNT, RESTIC_CONTAINER } from '../../core/restic/names.ts';
 import type { ResticPod } from '../../core/restic/outcome.ts';
 import { type ResticPodInput, renderResticPod, taskIdOf, taskSecretName } from '../../core/restic/pod.ts';
-import { REPOSITORY_LABEL, secretKeysOf, TASK_FILE } from '../../core/restic/protocol.ts';
+import { REPOSITORY_LABEL, RESTORES_LABEL, secretKeysOf, TASK_FILE } from '../../core/restic/protocol.ts';
 import { mayHaveStagedData, stageOf } from '../../core/restic/stage.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -135,13 +136,13 @@ export class ResticPods {
     await whenCached(this.#cache.pods, pod);
   }
 
-  /** A stage that the pod has not erased stays for the leader to erase. A retry always gets a new one. */
+  /** A stage that the pod has not erased stays for a workflow to erase. A retry always gets a new one. */
   async delete(pod: Pod): Promise<void> {
     const { metadata } = pod;
     const stage = mayHaveStagedData(pod, readResticReport(pod)) ? stageOf(pod) : undefined;
     const claim = stage && (await findObject(this.#client, persistentVolumeClaims, stage));
     if (claim?.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid))
-      await discardClaim(this.#client, claim);
+      await discardClaim(this.#client, claim, metadata.labels?.[RESTORES_LABEL] ?? metadata.labels?.[DATA_OF_LABEL]);
     await remove(this.#client, pods, metadata, { uid: metadata.uid });
   }
 }

@@ -86,7 +86,8 @@ export async function setUpBackups(context: FeatureContext): Promise<Feature> {
       return [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }];
     },
     findStaleStatuses: vms?.findStaleStatuses,
-    hasWork: () => backups.list().some((backup) => backup.spec.claim !== undefined && !isSettled(backup)),
+    hasWork: () =>
+      vms?.hasWork?.() || backups.list().some((backup) => backup.spec.claim !== undefined && !isSettled(backup)),
     controllers: () => [
       ...(vms ? [vms.createController()] : []),
       createBackupController(ports, [

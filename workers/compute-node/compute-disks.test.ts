@@ -14,7 +14,8 @@ import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { syncComputeDisks } from './compute-disks.ts';
-import type { DiskPorts } from './kept-disks.ts';
+import type { ErasurePorts } from './disk-erasure.ts';
+import { createErasureStarter } from './erasure-starter.ts';
 
 useTestClock('manual');
 
@@ -82,7 +83,8 @@ function createFixture(servedNamespaces?: string[]) {
     recorder: { record },
     nowMs: Date.now,
     clusters: registry,
-  } as unknown as DiskPorts;
+    erasures: createErasureStarter(() => undefined),
+  } as unknown as ErasurePorts;
   onTestFinished(syncComputeDisks(ports));
   const listed = () => client.all<ComputeDisk>('computedisks');
   /** Updates the cache once per second, and returns the keys of the ComputeDisks. The loop plans every 2 s. */

@@ -1,4 +1,8 @@
-/** The leader keeps a ComputeDisk for each disk that no VM holds, and erases or moves such a disk when that is due. */
+/** The leader keeps a ComputeDisk for each disk that no VM holds, and starts its erasure or move when that is due. */
+
+import type { Client } from '@temporalio/client';
+import { createErasureActivities, type ErasureActivities } from '../../activities/compute-node/erasure/activities.ts';
+import { type ClusterDisks, type DiskPorts, observeDisks } from '../../activities/compute-node/kept-disks.ts';
 import {
   type DiskWrite,
   hasSameSpec,
@@ -21,10 +25,10 @@ import { remove } from '../../kubernetes/idempotent-writes.ts';
 import { computeDisks, namespaces } from '../../kubernetes/resource-types.ts';
 import type { FeatureContext } from '../feature.ts';
 import { onLeader, type Task } from '../tasks.ts';
-import { eraseDiscardedClaims } from './discarded-claims.ts';
-import { planErasures, removeDiskFinalizer } from './disk-erasure.ts';
+import { watchDiscardedClaims } from './discarded-claims.ts';
+import { type ErasurePorts, planErasures, removeDiskFinalizer } from './disk-erasure.ts';
 import { planDiskMoves } from './disk-moves.ts';
-import { type ClusterDisks, type DiskPorts, observeDisks } from './kept-disks.ts';
+import { createErasureStarter } from './erasure-starter.ts';
 import { holdNodes } from './node-holds.ts';
 import { startPlannedLoop, type Work } from './planned-loop.ts';
 
@@ -32,19 +36,28 @@ import { startPlannedLoop, type Work } from './planned-loop.ts';
 const REPEAT_WARNING_MS = 30 * 60_000;
 
 export function setUpComputeDisks(
-  { caches }: FeatureContext,
+  { caches, temporalHealth }: FeatureContext,
   vmPorts: Omit<DiskPorts, 'computeDisks' | 'namespaces'>,
-): Task[] {
+): { tasks: Task[]; createActivities(temporal: Client): ErasureActivities; hasWork(): boolean } {
+  let temporal: Client | undefined;
   const ports = {
     ...vmPorts,
     computeDisks: caches.watch(computeDisks, { alsoIn: SYSTEM_NAMESPACE }),
     namespaces: caches.watch(namespaces, { trim: trimNamespace }),
+    erasures: createErasureStarter(() => (temporalHealth.problem === undefined ? temporal : undefined)),
   };
-  return [
-    onLeader('kept-disks', () => syncComputeDisks(ports)),
-    onLeader('node-holds', () => holdNodes(ports)),
-    onLeader('claim-erasure', () => eraseDiscardedClaims(vmPorts)),
-  ];
+  return {
+    tasks: [
+      onLeader('kept-disks', () => syncComputeDisks(ports)),
+      onLeader('node-holds', () => holdNodes(ports)),
+      onLeader('claim-erasure', () => watchDiscardedClaims(ports)),
+    ],
+    createActivities(client) {
+      temporal = client;
+      return createErasureActivities(ports);
+    },
+    hasWork: () => ports.computeDisks.list().some(isTerminating),
+  };
 }
 
 function trimNamespace({
@@ -54,7 +67,7 @@ function trimNamespace({
 }
 
 /** Returns the function that stops it. */
-export function syncComputeDisks(ports: DiskPorts): () => void {
+export function syncComputeDisks(ports: ErasurePorts): () => void {
   let wanted: Wanted = new Map();
   const findLostAt = (object: ComputeDisk): string | undefined =>
     ports.computeDisks.get(object.metadata)?.spec.lostAt ?? wanted.get(keyOf(object))?.object.spec.lostAt;
@@ -62,7 +75,8 @@ export function syncComputeDisks(ports: DiskPorts): () => void {
     const observation = observeDisks(ports);
     const disks = observation?.clusters.flatMap((cluster) => cluster.disks) ?? [];
     const nowMs = performance.now();
-    wanted = trackWanted(wanted, dateLosses(describeDisks(disks), findLostAt, ports.nowMs()), nowMs);
+    const described = describeDisks(disks, ports.erasures.waitsForTemporal());
+    wanted = trackWanted(wanted, dateLosses(described, findLostAt, ports.nowMs()), nowMs);
     if (observation === undefined) return [];
     const erasing = new Set(disks.filter(isErasureRequested).map(({ listed }) => listed));
     const isNamespaceDeleted = (name: string): boolean =>

@@ -1,14 +1,18 @@
+import { asyncLocalStorage } from '@temporalio/activity';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterBackups } from '../../activities/compute-node/backup/objects.ts';
 import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
+import { createErasureActivities } from '../../activities/compute-node/erasure/activities.ts';
 import { ResticPods } from '../../activities/restic/pods.ts';
 import { RECORD_ANNOTATION } from '../../core/compute-node/backup/names.ts';
 import { BACKUP_LABEL } from '../../core/restic/names.ts';
 import { REPOSITORY_LABEL, RESTIC_REPORT_ANNOTATION, RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
+import { FakeErasures } from '../../test/support/fixtures/fake-erasures.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
-import { eraseDiscardedClaims } from './discarded-claims.ts';
+import { watchDiscardedClaims } from './discarded-claims.ts';
+import { createErasureStarter } from './erasure-starter.ts';
 
 useTestClock('manual');
 
@@ -45,28 +49,69 @@ async function setUp({ policy = 'Retain', isStageErased = false, claimMetadata =
   client.stores.persistentVolumeClaims.onChange(({ kind, object }) => cache.storage.claims.apply(typeOf(kind), object));
   const events: string[] = [];
   const recorder = { record: ({ type, note }: { type: string; note: string }) => events.push(`${type}: ${note}`) };
-  const clusters = { list: () => [{ name: 'west', connection: { client, cache } }] };
-  onTestFinished(eraseDiscardedClaims({ log: { info() {}, warn() {} }, recorder, clusters } as never));
+  const clusters = { list: () => [{ name: 'west', connection: { client, cache, isFresh: () => true } }] };
+  const temporal = new FakeErasures();
+  const erasures = createErasureStarter(() => temporal.client);
+  const ports = { log: { info() {}, warn() {} }, recorder, clusters, erasures } as never;
+  onTestFinished(watchDiscardedClaims(ports));
+  const { advanceErasure } = createErasureActivities(ports);
+  const context = { info: {}, heartbeat() {}, cancellationSignal: new AbortController().signal } as never;
+  const worker = setInterval(() => asyncLocalStorage.run(context, () => temporal.advance(advanceErasure)), 1000);
+  onTestFinished(() => clearInterval(worker));
   await reconcile();
-  return { client, cache, events, deletePod: () => new ResticPods(client, cache).delete(pod) };
+  return { client, cache, events, temporal, deletePod: () => new ResticPods(client, cache).delete(pod) };
 }
 
 const reconcile = () => vi.advanceTimersByTimeAsync(5000);
 
 test.for([
-  ['Succeeded', []],
-  ['Failed', [WARNING]],
-] as const)('a stage is erased after its pod has gone, and deleted once that has %s', async ([phase, expected]) => {
-  const { client, events, deletePod } = await setUp();
+  ['Succeeded', [], 'Erased'],
+  ['Failed', [WARNING], 'NotErased'],
+] as const)(
+  'a stage is erased after its pod has gone, and deleted once that has %s',
+  async ([phase, expected, outcome]) => {
+    const { client, events, temporal, deletePod } = await setUp();
+    await deletePod();
+    await reconcile();
+    expect(client.pod(ERASE_POD)).toBeUndefined();
+    client.remove('pods', 'restic');
+    await reconcile();
+    expect(client.all(CLAIMS).map(({ metadata }) => metadata.ownerReferences)).toEqual([undefined]);
+    client.touch(ERASE_POD, (pod) => Object.assign(pod, { status: { phase } }));
+    await reconcile();
+    expect([client.all(CLAIMS), events]).toEqual([[], expected]);
+    expect(temporal.runs).toMatchObject([{ erasure: { name: CLAIM, vm: 'db' }, progress: { result: { outcome } } }]);
+  },
+);
+
+test('a stage waits for Temporal without a time limit, and says so', async () => {
+  const { client, events, temporal, deletePod } = await setUp();
+  temporal.isDown = true;
   await deletePod();
-  await reconcile();
-  expect(client.pod(ERASE_POD)).toBeUndefined();
   client.remove('pods', 'restic');
+  await vi.advanceTimersByTimeAsync(600_000);
+  expect(new Set(events)).toEqual(new Set(['Normal: The erasure of this claim in cluster west waits for Temporal']));
+  expect(client.pod(ERASE_POD)).toBeUndefined();
+  temporal.isDown = false;
+  await vi.advanceTimersByTimeAsync(15_000);
+  expect(client.pod(ERASE_POD)).toBeDefined();
+});
+
+test('a run that is started by hand leaves a claim that is not discarded, whatever result it brings', async () => {
+  const { client, temporal } = await setUp();
+  client.remove('pods', 'restic');
+  const erasure = {
+    kind: 'PersistentVolumeClaim',
+    uid: 'claim',
+    namespace: 'default',
+    name: CLAIM,
+    cluster: 'west',
+  } as const;
+  for (const progress of [{}, { result: { outcome: 'Erased', message: '' } }] as const)
+    temporal.runs.push({ erasure, progress, startMs: 0, isOpen: true });
   await reconcile();
-  expect(client.all(CLAIMS).map(({ metadata }) => metadata.ownerReferences)).toEqual([undefined]);
-  client.touch(ERASE_POD, (pod) => Object.assign(pod, { status: { phase } }));
-  await reconcile();
-  expect([client.all(CLAIMS), events]).toEqual([[], expected]);
+  expect(temporal.runs.map(({ isOpen }) => isOpen)).toEqual([false, false]);
+  expect([client.all(CLAIMS).length, client.all('pods')]).toEqual([1, []]);
 });
 
 test('the pod that erases a stage may run on any node, and prefers the healthy ones', async () => {
@@ -111,7 +156,11 @@ test.for([
   const claimMetadata = { labels: { [BACKUP_LABEL]: 'monday' }, annotations };
   const { client, cache, events } = await setUp({ isStageErased: true, claimMetadata });
   client.remove('pods', 'restic');
-  const backup = { metadata: { namespace: 'default' }, status: { claimName: CLAIM, ...status } };
+  const backup = {
+    metadata: { namespace: 'default' },
+    spec: { computeNode: 'db' },
+    status: { claimName: CLAIM, ...status },
+  };
   await new ClusterBackups(client, cache).deleteClaim(backup as never, CLAIM);
   await reconcile();
   expect([client.pod(ERASE_POD) !== undefined, events]).toEqual([isErased, isErased ? [] : [WARNING]]);

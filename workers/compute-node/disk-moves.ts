@@ -1,4 +1,6 @@
 /** The leader creates and deletes the ComputeNodes that move kept disks off cordoned nodes. */
+
+import type { DiskObservation, DiskPorts } from '../../activities/compute-node/kept-disks.ts';
 import type { KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { planMovers, renderMover } from '../../core/compute-node/disks/moves.ts';
 import { formatErrorLine } from '../../core/errors.ts';
@@ -6,7 +8,6 @@ import type { Taint } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
-import type { DiskObservation, DiskPorts } from './kept-disks.ts';
 import type { Work } from './planned-loop.ts';
 
 /** A node goes on reporting the disk that a VM has just left or erased, until its next scan. */

@@ -37,7 +37,7 @@ import { findStaleVmStatuses } from './stale-statuses.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
-interface VmFeature extends Pick<Feature, 'tasks' | 'findStaleStatuses'> {
+interface VmFeature extends Pick<Feature, 'tasks' | 'findStaleStatuses' | 'hasWork'> {
   sources: VmSources;
   followResticPods: FollowPods;
   syncBackup: BackupActivities['syncBackup'];
@@ -92,15 +92,17 @@ export async function setUpComputeNodes(
     ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };
   const backupActivities = createVmBackupActivities(ports);
+  const disks = setUpComputeDisks(context, { ...ports, computeClusters: members });
   return {
     tasks: [
-      ...setUpComputeDisks(context, { ...ports, computeClusters: members }),
+      ...disks.tasks,
       onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, vms)),
       onLeader('cluster-statuses', () => reportClusterStatuses(ports, members)),
       onLeader('restic-cleanup', () => deleteOrphanedResticPods(ports)),
       ...(maxDrainMs === undefined ? [] : [onLeader('vm-drain-cap', () => unprotectOverdueVms(ports))]),
     ],
     findStaleStatuses: () => findStaleVmStatuses(ports),
+    hasWork: disks.hasWork,
     sources: toVmSources(ports),
     followResticPods: (listener) =>
       changes.listen((change) => change.kind === 'repository' && listener(change.repository)),
@@ -108,6 +110,7 @@ export async function setUpComputeNodes(
     createActivities: (temporal) => ({
       ...createVmActivities({ ...ports, ...createCommandHistory(temporal) }),
       ...backupActivities,
+      ...disks.createActivities(temporal),
     }),
     createController: () => createVmController(ports, changes),
     createBackupRequests: () => createVmBackupRequests(ports, changes),

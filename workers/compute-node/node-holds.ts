@@ -1,6 +1,12 @@
 /** The leader keeps a pod on each node that a drain must not pass yet, and records when a drain begins. It needs no Temporal. */
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
+import {
+  type ClusterDisks,
+  canSeeHolders,
+  type DiskPorts,
+  observeDisks,
+} from '../../activities/compute-node/kept-disks.ts';
 import { ensureCleanupPod } from '../../activities/compute-node/qemu/limit-ranges.ts';
 import { holdsDrain } from '../../core/compute-node/disks/moves.ts';
 import { hasNodeDisks, holdsNode } from '../../core/compute-node/migration/node-disks.ts';
@@ -16,7 +22,6 @@ import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { podDisruptionBudgets, pods } from '../../kubernetes/resource-types.ts';
 import type { Requeue } from '../reconcile-loop.ts';
-import { type ClusterDisks, canSeeHolders, type DiskPorts, observeDisks } from './kept-disks.ts';
 import { startPlannedLoop, type Work } from './planned-loop.ts';
 
 /** A node reports a new disk within a second, and that disk's VM may be gone by then. */

@@ -144,7 +144,7 @@ export class ClusterBackups {
     const ref = { namespace: backup.metadata.namespace, name };
     const isBackupItself = isComplete(backup) && name === backup.status.claimName;
     const claim = isBackupItself ? undefined : await findObject(this.#client, persistentVolumeClaims, ref);
-    if (claim !== undefined && (await discardClaim(this.#client, claim))) return;
+    if (claim !== undefined && (await discardClaim(this.#client, claim, backup.spec.computeNode))) return;
     await remove(this.#client, persistentVolumeClaims, ref);
   }
 }

@@ -1,6 +1,6 @@
-/** Hands a temporary claim to the leader, which erases and deletes it. */
+/** Hands a temporary claim to the workflow that erases and deletes it. */
 import { RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
-import { DISCARDED_LABEL, outlivesClaim } from '../../../core/compute-node/disks/discarded-claim.ts';
+import { DATA_OF_LABEL, DISCARDED_LABEL, outlivesClaim } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -12,10 +12,11 @@ import { persistentVolumeClaims, persistentVolumes } from '../../../kubernetes/r
 export async function discardClaim(
   client: KubernetesClient,
   { metadata, spec }: PersistentVolumeClaim,
+  vm: string | undefined,
 ): Promise<boolean> {
   if (!spec?.volumeName || metadata.annotations?.[RECORD_ANNOTATION] !== undefined) return false;
   if (!outlivesClaim(await findObject(client, persistentVolumes, { name: spec.volumeName }))) return false;
-  const labels = { [BACKUP_LABEL]: null, [DISCARDED_LABEL]: metadata.uid };
+  const labels = { [BACKUP_LABEL]: null, [DISCARDED_LABEL]: metadata.uid, [DATA_OF_LABEL]: vm ?? null };
   const patch = mergePatch(metadata, { metadata: { labels, ownerReferences: null } });
   await client.patch(persistentVolumeClaims, metadata, patch);
   return true;

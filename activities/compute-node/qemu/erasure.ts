@@ -1,5 +1,5 @@
 /**
- * Keeps the erasure of a kept disk and a VM that takes it apart, without trusting a cache. The leader creates a gated
+ * Keeps the erasure of a kept disk and a VM that takes it apart, without trusting a cache. The erasure creates a gated
  * pod, then lists the VMs, and only then removes the gate. A VM exists before it looks for that pod. So at least one of
  * them sees the other.
  */
@@ -20,21 +20,23 @@ interface Erasure {
   /** From `renderErasePod`. */
   pod: Pod;
   /** Must ask the API server. */
-  isUnused(): Promise<boolean>;
+  mayErase(): Promise<boolean>;
   /** Called before the pod can start, so that no crash leaves an erasure unreported. */
   report(): void;
 }
 
-export async function startErasure(client: KubernetesClient, erasure: Erasure, signal: AbortSignal): Promise<void> {
+/** Returns whether the pod may start. */
+export async function startErasure(client: KubernetesClient, erasure: Erasure, signal: AbortSignal): Promise<boolean> {
   const { diskId } = erasure;
   const pod = (await ensureCleanupPod(client, erasure.pod)) ?? (await client.get(pods, erasePodRef(diskId)));
-  if (!isGated(pod)) return;
-  const mayErase = await erasure.isUnused();
+  if (!isGated(pod)) return true;
+  const mayErase = await erasure.mayErase();
   signal.throwIfAborted();
-  if (!mayErase) return await removeUnchanged(client, pod);
+  if (!mayErase) return await removeUnchanged(client, pod).then(() => false);
   erasure.report();
   const patch = mergePatch({ uid: pod.metadata.uid }, { spec: { schedulingGates: null } });
   await client.patch(pods, pod.metadata, patch, { signal });
+  return true;
 }
 
 /** For a VM that is about to take the disk. @throws StepError if it is too late. */

@@ -9,6 +9,7 @@ import { locationOf, type ResticPodInput } from '../../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../../restic/protocol.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
+import { DATA_OF_LABEL } from '../disks/discarded-claim.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
 import { withDevicesOf } from '../emulated-devices.ts';
@@ -88,7 +89,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
     repository,
     runtime,
     name: backupPodName(name),
-    labels: { [BACKUP_LABEL]: name },
+    labels: { [BACKUP_LABEL]: name, [DATA_OF_LABEL]: vm.metadata.name },
     tolerations: userTolerations(vm),
     stage: {
       sizeGiB: volumeClaimGiBFor(rootGiB + dataBytes / 2 ** 30),

@@ -6,6 +6,7 @@ import { truncateText } from '../../util/truncate.ts';
 import { DISK_FINALIZER, ON_CORDON_ANNOTATION } from '../names.ts';
 import { holdPodRef } from '../pod/hold-pods.ts';
 import { nodeDirectory } from '../pod/layout.ts';
+import { isErasureRequested } from './erasure.ts';
 import type { KeptDisk } from './kept-disk.ts';
 import { describeDrain, holdsDrain } from './moves.ts';
 
@@ -15,17 +16,25 @@ const MAX_CAUSE_LENGTH = 1024;
 
 export const keyOf = ({ metadata }: KubernetesObject): string => `${metadata.namespace}/${metadata.name}`;
 
-export const describeDisks = (disks: readonly KeptDisk[]): ComputeDisk[] =>
-  [...Map.groupBy(disks.map(describeDisk), keyOf).values()].map(mergeCopies);
+export const describeDisks = (disks: readonly KeptDisk[], waitsForTemporal = false): ComputeDisk[] =>
+  [
+    ...Map.groupBy(
+      disks.map((kept) => describeDisk(kept, waitsForTemporal)),
+      keyOf,
+    ).values(),
+  ].map(mergeCopies);
 
-function describeDisk(kept: KeptDisk): ComputeDisk {
+function describeDisk(kept: KeptDisk, waitsForTemporal: boolean): ComputeDisk {
   const { disk, node, nodeState, problem } = kept;
   const { name, owner, sizeMiB } = disk;
   const isLost = nodeState === 'Deleted';
   const aliases = owner?.aliases && `Its earlier names also find it: ${owner.aliases.join(', ')}.`;
   const space = kept.isNodeShortOfSpace && `Node ${node} is short of space.`;
   const loss = `Node ${node} was deleted with the disk on it. The disk is back if the node returns with its files.`;
-  const message = isLost ? loss : [explainDrain(kept), space, problem?.message ?? aliases].filter(Boolean).join(' ');
+  const wait = waitsForTemporal && isErasureRequested(kept) && 'The erasure waits for Temporal.';
+  const message = isLost
+    ? loss
+    : [wait, explainDrain(kept), space, problem?.message ?? aliases].filter(Boolean).join(' ');
   const drain = describeDrain(kept)?.drain;
   return {
     apiVersion: COMPUTE_API_VERSION,

@@ -12,6 +12,8 @@ import { ownTaskPod } from '../pod/own-pod.ts';
 export const DISCARDED_LABEL = `${KEY_PREFIX}discarded`;
 /** `true` once the claim is erased, or `false` once a Warning has said that it is not. */
 export const ERASED_LABEL = `${KEY_PREFIX}erased`;
+/** The name of the VM whose data a discarded claim or the stage of a backup's pod has. */
+export const DATA_OF_LABEL = `${KEY_PREFIX}data-of`;
 
 const TIMEOUT_MINUTES = 5;
 

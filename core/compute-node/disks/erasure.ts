@@ -23,6 +23,10 @@ export const isErasureRequested = ({ listed, nodeState }: KeptDisk): boolean =>
 export const canErase = (kept: KeptDisk): boolean =>
   isErasureRequested(kept) && kept.mover === undefined && kept.problem?.reason !== 'UsedByPod' && !kept.disk.isOffline;
 
+/** True if the pod is erasing its disk, is about to, or has done so. */
+export const isErasing = (pod: Pod | undefined): boolean =>
+  pod !== undefined && !isGated(pod) && ownTaskPod(pod).status?.phase !== 'Failed';
+
 /** `disks` are the kept ones of the pod's cluster. */
 export function isErasePodSpent(
   pod: Pod,

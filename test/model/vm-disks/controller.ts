@@ -15,6 +15,7 @@ import { ClusterBackups } from '../../../activities/compute-node/backup/objects.
 import { toVmSources } from '../../../activities/compute-node/backup/sources.ts';
 import { backupNeedsSync } from '../../../activities/compute-node/backup/sync.ts';
 import { ClusterCache } from '../../../activities/compute-node/clusters/cache.ts';
+import { createErasureActivities } from '../../../activities/compute-node/erasure/activities.ts';
 import type { VmPorts } from '../../../activities/compute-node/ports.ts';
 import { QemuProvider } from '../../../activities/compute-node/qemu/provider.ts';
 import { needsSync } from '../../../activities/compute-node/sync.ts';
@@ -28,16 +29,22 @@ import type { EventNote } from '../../../kubernetes/event-format.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { syncComputeDisks } from '../../../workers/compute-node/compute-disks.ts';
-import type { DiskPorts } from '../../../workers/compute-node/kept-disks.ts';
+import type { ErasurePorts } from '../../../workers/compute-node/disk-erasure.ts';
+import { createErasureStarter } from '../../../workers/compute-node/erasure-starter.ts';
 import { holdNodes } from '../../../workers/compute-node/node-holds.ts';
 import type { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
 import { FakeClient, isWrite } from '../../support/fixtures/fake-client.ts';
+import { FakeErasures } from '../../support/fixtures/fake-erasures.ts';
 import type { Random } from '../random.ts';
 import { COPIES } from './copies.ts';
 
 type Activities = Record<string, (key: VmKey) => Promise<{ next?: string }>>;
 
-const CONTEXT = { info: { attempt: 1 }, heartbeat() {} } as unknown as Context;
+const CONTEXT = {
+  info: { attempt: 1 },
+  heartbeat() {},
+  cancellationSignal: new AbortController().signal,
+} as unknown as Context;
 const RESYNC_CHANCE = 0.1;
 const CONFIG = {
   policy: { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' },
@@ -58,7 +65,8 @@ interface ControllerOptions {
 export class Controller {
   /** The process ends right after this many more writes, and so before any event that would follow the last. */
   writesLeft = Number.POSITIVE_INFINITY;
-  readonly #ports: VmPorts & DiskPorts;
+  readonly #ports: VmPorts & ErasurePorts;
+  readonly erasures = new FakeErasures();
   readonly #activities;
   /** The step that each workflow runs next. Temporal keeps it through a restart. */
   readonly #next = new Map<string, string | undefined>();
@@ -79,8 +87,9 @@ export class Controller {
       return result;
     });
     const ports = createPorts(api, options.route(client), options);
+    const erasures = createErasureStarter(() => this.erasures.client);
     const record = (event: EventNote) => options.onEvent(event, !isUp());
-    this.#ports = { ...ports, recorder: { record } } as unknown as VmPorts & DiskPorts;
+    this.#ports = { ...ports, recorder: { record }, erasures } as unknown as VmPorts & ErasurePorts;
     ports.computeNodes.onChange((change) => {
       if (change.kind === 'modified' && change.object.metadata.namespace !== COPIES)
         options.onVmWritten(change.previous, change.object);
@@ -96,6 +105,7 @@ export class Controller {
     this.#activities = {
       ...createVmActivities(this.#ports),
       ...createVmBackupActivities(this.#ports),
+      ...createErasureActivities(this.#ports),
       ...createRepositoryActivities(this.#backupPorts),
       ...createScheduleActivities(this.#backupPorts),
     };
@@ -109,6 +119,7 @@ export class Controller {
   restart() {
     for (const stop of this.#leaderTasks) stop();
     this.writesLeft = Number.POSITIVE_INFINITY;
+    this.erasures.replay();
     this.#leaderTasks = [syncComputeDisks(this.#ports), holdNodes(this.#ports)];
   }
 
@@ -135,6 +146,7 @@ export class Controller {
         if (progress?.next === step || progress?.next === undefined) break;
       }
     };
+    await this.erasures.advance((...args) => this.#call(() => this.#activities.advanceErasure(...args)));
     for (const vm of ports.computeNodes.list())
       await advance(vm, 'syncVm', this.#api.version, () => needsSync(ports, vm));
     for (const each of ports.backups.list()) {

@@ -44,6 +44,7 @@ export function destroy(cluster: Cluster, volume: Volume, loss?: Loss) {
   if (cause === undefined) return world.violate(`the last copy of ${describe(volume)} was erased`);
   world.log(`lost ${describe(volume)}: ${cause}`);
   world.seen.push(cause);
+  if (cause === 'its ComputeDisk was deleted') checkAudited(cluster, volume);
   const owner = cluster.api.list(computeNodes).find((vm) => world.guestOf(vm) === volume.guest);
   // A VM that is deleted in the moment of its first boot has no disk that the controller knows of.
   const isUnknown = cause === 'deleted with its VM' && owner !== undefined && hasNoDiskYet(owner);
@@ -53,6 +54,16 @@ export function destroy(cluster: Cluster, volume: Volume, loss?: Loss) {
     if (reasons.length === 0 || !isLastCopy(world, volume) || hasEvent(world, volume, reasons)) return undefined;
     return `no event tells of ${describe(volume)}: ${cause}`;
   });
+}
+
+/** A workflow must name the disk before it goes, and must not end by saying that it has stayed. */
+function checkAudited({ world, controller }: Cluster, volume: Volume) {
+  const runs = controller.erasures.runs.filter(({ erasure }) => erasure.name === volume.name);
+  if (runs.length === 0) world.violate(`no workflow names ${describe(volume)}`);
+  for (const run of runs.filter(({ isOpen }) => isOpen))
+    world.finalChecks.push(() =>
+      run.progress.result?.outcome === 'NotErased' ? `the audit denies the erasure of ${describe(volume)}` : undefined,
+    );
 }
 
 /** Whether a person has asked for the disk to be erased, and no VM has taken it back. */

@@ -1,14 +1,15 @@
 /** Warns when one of Holdfast's claims goes, and its volume stays with a guest's data. */
-import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
-import type { VmPorts } from '../../activities/compute-node/ports.ts';
-import { readResticReport } from '../../activities/restic/report.ts';
-import { DISCARDED_LABEL, ERASED_LABEL, outlivesClaim } from '../../core/compute-node/disks/discarded-claim.ts';
-import { DISK_OWNER_ANNOTATION, INSTANCE_LABEL } from '../../core/compute-node/names.ts';
-import { BACKUP_LABEL } from '../../core/restic/names.ts';
-import { mayHaveStagedData, stageOf } from '../../core/restic/stage.ts';
-import type { PersistentVolumeClaim, Pod } from '../../crds/kubernetes.ts';
-import { recordWarning } from '../../kubernetes/event-recorder.ts';
-import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+
+import { DISCARDED_LABEL, ERASED_LABEL, outlivesClaim } from '../../../core/compute-node/disks/discarded-claim.ts';
+import { DISK_OWNER_ANNOTATION, INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
+import { BACKUP_LABEL } from '../../../core/restic/names.ts';
+import { mayHaveStagedData, stageOf } from '../../../core/restic/stage.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import { recordWarning } from '../../../kubernetes/event-recorder.ts';
+import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
+import { readResticReport } from '../../restic/report.ts';
+import type { ClusterCache } from '../clusters/cache.ts';
+import type { VmPorts } from '../ports.ts';
 
 type Ports = Pick<VmPorts, 'log' | 'recorder'>;
 

@@ -1,7 +1,5 @@
 /** Finds the disks that no VM holds, in the caches of all clusters. */
-import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
-import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
-import type { VmPorts } from '../../activities/compute-node/ports.ts';
+
 import { keyOf } from '../../core/compute-node/disks/compute-disks.ts';
 import { type Disk, type DiskRef, diskName, indexHolders, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { findProblem, type KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
@@ -15,6 +13,9 @@ import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import type { ClusterCache } from './clusters/cache.ts';
+import type { ClusterConnection } from './clusters/connection.ts';
+import type { VmPorts } from './ports.ts';
 
 export interface DiskPorts
   extends Pick<VmPorts, 'client' | 'log' | 'recorder' | 'nowMs' | 'computeNodes' | 'servedNamespaces'> {
