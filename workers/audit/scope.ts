@@ -12,12 +12,13 @@ export const AUDITED_KINDS = [
   'HookRun',
   'ComputeNode',
   'ComputeNodeBackup',
+  'ComputeDisk',
   'PlayerGuard',
 ] as const;
 type AuditedKind = (typeof AUDITED_KINDS)[number];
 
-/** The kinds that a workflow ID can begin with. The records of a pod are found through its owner, or its name. */
-export const ENTRY_KINDS: readonly string[] = [...AUDITED_KINDS, 'Pod'];
+/** The kinds that a workflow ID can begin with. A pod or a claim is found through its owner, and a pod also by its name. */
+export const ENTRY_KINDS: readonly string[] = [...AUDITED_KINDS, 'Pod', 'PersistentVolumeClaim'];
 
 export const isAuditedKind = (kind: string): kind is AuditedKind => AUDITED_KINDS.some((each) => each === kind);
 
@@ -37,7 +38,7 @@ export interface AuditScope {
   pod?: string;
 }
 
-const WORKFLOW_TYPES = ['rollout', 'hookRun', 'release', 'computeNode', 'computeNodeBackup', 'workload', 'auditRecord'];
+const WORKFLOW_TYPES = ['rollout', 'hookRun', 'release', 'computeNode', 'computeNodeBackup', 'diskErasure', 'workload', 'auditRecord'];
 /** A command that names a pod goes to a workload or its rollout. */
 const POD_WORKFLOW_TYPES = ['rollout', 'hookRun', 'workload', 'auditRecord'];
 /** Neither admits a quote or a backslash, so a name cannot change the query. `~` is in the names that an ID has shortened. */

@@ -55,7 +55,7 @@ export function addAuditCommand(program: Command): void {
     )
     .argument(
       '[audited-kind[/name]]',
-      'a workload, playerguard, release, hookrun, computenode or computenodebackup (default: all)',
+      'a workload, playerguard, release, hookrun, computenode, computenodebackup or computedisk (default: all)',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-A, --all-namespaces', 'audit the whole cluster')

@@ -15,6 +15,8 @@ import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeDisks, computeNodes, nodes, pods } from '../../../kubernetes/resource-types.ts';
+import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
+import { phaseAttribute } from '../../../workflows/search-attributes.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
 import { createNodeAgent } from './simulated-agents.ts';
@@ -78,6 +80,10 @@ const whenNoCleanup = () =>
 const from = (disk: string) => ({ image: undefined, root: { disk } });
 const like = (text: string) => expect.stringContaining(text);
 const erase = (...ids: string[]) => plane.kubectl('delete', 'computedisk', ...ids, '--wait=false');
+const whenAudited = (sentence: string, ...target: string[]) =>
+  expect.poll(async () => JSON.parse(await plane.holdfast('audit', ...target, '-o=json')).entries).toContainEqual(expect.objectContaining({ message: like(sentence) }));
+const whenErasePodRuns = (id: string) =>
+  expect.poll(async () => (await findObject(plane.client, pods, erasePodRef(id)))?.status?.phase).toBe('Running');
 
 /** On node-1, because node-2 is cordoned. */
 async function boot(name: string, namespace = 'default', spec: object = {}): Promise<string> {
@@ -186,6 +192,50 @@ test.for(['runs', 'is down'])('deleting a ComputeDisk while the controller %s er
   expect([disks.listDirectories(), (await plane.get('pvc')).items]).toEqual([[other], []]);
   for (const name of [id, claim]) await plane.whenEvent(name, 'DiskErased');
   await whenNoCleanup();
+  const disk = `disk \`${id}\` of VM \`old\` on node \`node-1\` in cluster \`local\``;
+  await whenAudited(`Erase ${disk}. Its ComputeDisk was deleted`, `disk/${id}`);
+  await whenAudited(`Erased ${disk}`, 'vm/old');
+  await whenAudited(`in claim \`${claim}\` in cluster \`local\`: the claim is deleted, but volume`);
+});
+
+test('a terminated erasure is started again, and one that is started by hand erases nothing', async () => {
+  const [id, other] = await Promise.all([leave(), leave()]);
+  const { workflow } = plane.temporal;
+  const { uid } = (await plane.get('computedisk', other)).metadata;
+  const erasure = { kind: 'ComputeDisk', uid, namespace: 'default', name: other, vm: 'old', cluster: 'local', node: 'node-1' };
+  const runByHand = (input: object) =>
+    workflow.execute('diskErasure', { workflowId: `computedisk/default/${other}`, taskQueue: WORKFLOW_QUEUE, args: [input] });
+  await expect(runByHand(erasure)).rejects.toHaveProperty('cause.message', like('Did not erase disk'));
+  await expect(runByHand({ ...erasure, node: 1 })).rejects.toHaveProperty('cause.message', like('The field node'));
+
+  node.heldPod = erasePodRef(id).name;
+  await erase(id);
+  await whenErasePodRuns(id);
+  const handle = workflow.getHandle(`computedisk/default/${id}`);
+  await handle.terminate();
+  const readPhase = async () => (await handle.describe()).status.name;
+  await expect.poll(readPhase).toBe('RUNNING');
+  await expect.poll(async () => (await handle.describe()).typedSearchAttributes.get(phaseAttribute)).toBe('Erasing');
+  node.heldPod = '';
+  expect(await handle.result()).toMatchObject({ outcome: 'Erased' });
+  expect(disks.listDirectories()).toEqual([other]);
+});
+
+test('without Temporal, an erasure waits and says so, and a namespace can be deleted', async () => {
+  await plane.kubectl('create', 'namespace', 'outage');
+  const [id, kept] = await Promise.all([leave(), leave('outage')]);
+  const temporal = plane.stack.process('temporal');
+  await temporal.stop();
+  try {
+    await erase(id);
+    await plane.kubectl('delete', 'namespace', 'outage');
+    await whenListed(id, { message: 'The erasure waits for Temporal.' });
+    expect(disks.listDirectories()).toEqual([id, kept].sort());
+  } finally {
+    await temporal.start();
+  }
+  await whenAudited('Erased disk', `disk/${id}`);
+  expect(disks.listDirectories()).toEqual([kept]);
 });
 
 test('deleting the CRD erases no disk', async () => {
@@ -212,7 +262,7 @@ test('a VM is not placed on a disk that a pod is about to erase', async () => {
   const id = await leave();
   node.heldPod = erasePodRef(id).name;
   await erase(id);
-  await expect.poll(async () => (await findObject(plane.client, pods, erasePodRef(id)))?.status?.phase).toBe('Running');
+  await whenErasePodRuns(id);
   await plane.createVm('late', from(id));
   const { placement } = await plane.whenStatus('late', { reason: 'DiskNotFound', message: like('is being erased') });
   expect(placement).toBeUndefined();
