@@ -38,7 +38,16 @@ export interface AuditScope {
   pod?: string;
 }
 
-const WORKFLOW_TYPES = ['rollout', 'hookRun', 'release', 'computeNode', 'computeNodeBackup', 'diskErasure', 'workload', 'auditRecord'];
+const WORKFLOW_TYPES = [
+  'rollout',
+  'hookRun',
+  'release',
+  'computeNode',
+  'computeNodeBackup',
+  'diskErasure',
+  'workload',
+  'auditRecord',
+];
 /** A command that names a pod goes to a workload or its rollout. */
 const POD_WORKFLOW_TYPES = ['rollout', 'hookRun', 'workload', 'auditRecord'];
 /** Neither admits a quote or a backslash, so a name cannot change the query. `~` is in the names that an ID has shortened. */

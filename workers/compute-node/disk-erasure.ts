@@ -24,15 +24,13 @@ export function planErasures(ports: ErasurePorts, { cluster, connection, disks }
   const isNodeGone = (node: string): boolean => cache.describeNode(node).node === 'Missing';
   const spent = cache.storage.listErasePods().filter((pod) => isErasePodSpent(pod, disks, isNodeGone, ports.nowMs()));
   return [
-    ...disks
-      .filter(canErase)
-      .map(
-        (kept): Work => ({
-          name: `erase/${kept.listed!.metadata.uid}`,
-          settleMs: SETTLE_MS,
-          run: () => start(ports, kept),
-        }),
-      ),
+    ...disks.filter(canErase).map(
+      (kept): Work => ({
+        name: `erase/${kept.listed!.metadata.uid}`,
+        settleMs: SETTLE_MS,
+        run: () => start(ports, kept),
+      }),
+    ),
     ...spent.map((pod) => ({ name: `${cluster}/${keyOf(pod)}`, run: () => removeUnchanged(client, pod) })),
   ];
 }

@@ -1,6 +1,5 @@
 /** Erases a discarded claim with a pod, and deletes both. */
 
-import { ensureBoundAccount } from '../../bound-account.ts';
 import { quote } from '../../../core/audit/text.ts';
 import type { Erasure, ErasureProgress } from '../../../core/compute-node/audit/erasure.ts';
 import { ERASED_LABEL, isDiscarded, nextDiscardStep } from '../../../core/compute-node/disks/discarded-claim.ts';
@@ -15,9 +14,10 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
+import { currentAttempt } from '../../attempt.ts';
+import { ensureBoundAccount } from '../../bound-account.ts';
 import { withLimitRanges } from '../../limit-ranges.ts';
 import { StepError } from '../../step-runner.ts';
-import { currentAttempt } from '../../attempt.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import type { VmPorts } from '../ports.ts';

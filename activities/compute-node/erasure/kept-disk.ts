@@ -1,6 +1,11 @@
 /** Erases a kept disk whose ComputeDisk has been deleted, and finds out what has become of it. */
 import { quote } from '../../../core/audit/text.ts';
-import { type Erasure, type ErasureProgress, type ErasureResult, toErasure } from '../../../core/compute-node/audit/erasure.ts';
+import {
+  type Erasure,
+  type ErasureProgress,
+  type ErasureResult,
+  toErasure,
+} from '../../../core/compute-node/audit/erasure.ts';
 import { indexHolders } from '../../../core/compute-node/disks/disk.ts';
 import { canErase, hasDiskFinalizer, isErasing } from '../../../core/compute-node/disks/erasure.ts';
 import type { KeptDisk } from '../../../core/compute-node/disks/kept-disk.ts';

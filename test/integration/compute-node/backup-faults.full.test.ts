@@ -118,7 +118,9 @@ test('the stage of a deleted backup outlives its pod until another pod has erase
   await expect.poll(async () => (await plane.get('pvc')).items).toEqual([]);
   await expect.poll(() => plane.kubectl('get', 'events')).toContain('pod/claim-erase-');
   expect(await plane.kubectl('get', 'events')).not.toContain('VolumeNotErased');
-  await expect.poll(() => plane.holdfast('audit', '-o=json')).toMatch(/Erased temporary data of VM `[\w-]+` in claim `[\w-]*sunday-stage`/);
+  await expect
+    .poll(() => plane.holdfast('audit', '-o', 'json'))
+    .toMatch(/Erased temporary data of VM `[\w-]+` in claim `[\w-]*sunday-stage`/);
 });
 
 test("a backup names the restic pod's node if that dies", async () => {

@@ -81,7 +81,9 @@ const from = (disk: string) => ({ image: undefined, root: { disk } });
 const like = (text: string) => expect.stringContaining(text);
 const erase = (...ids: string[]) => plane.kubectl('delete', 'computedisk', ...ids, '--wait=false');
 const whenAudited = (sentence: string, ...target: string[]) =>
-  expect.poll(async () => JSON.parse(await plane.holdfast('audit', ...target, '-o=json')).entries).toContainEqual(expect.objectContaining({ message: like(sentence) }));
+  expect
+    .poll(async () => JSON.parse(await plane.holdfast('audit', ...target, '-o', 'json')).entries)
+    .toContainEqual(expect.objectContaining({ message: like(sentence) }));
 const whenErasePodRuns = (id: string) =>
   expect.poll(async () => (await findObject(plane.client, pods, erasePodRef(id)))?.status?.phase).toBe('Running');
 
@@ -202,9 +204,21 @@ test('a terminated erasure is started again, and one that is started by hand era
   const [id, other] = await Promise.all([leave(), leave()]);
   const { workflow } = plane.temporal;
   const { uid } = (await plane.get('computedisk', other)).metadata;
-  const erasure = { kind: 'ComputeDisk', uid, namespace: 'default', name: other, vm: 'old', cluster: 'local', node: 'node-1' };
+  const erasure = {
+    kind: 'ComputeDisk',
+    uid,
+    namespace: 'default',
+    name: other,
+    vm: 'old',
+    cluster: 'local',
+    node: 'node-1',
+  };
   const runByHand = (input: object) =>
-    workflow.execute('diskErasure', { workflowId: `computedisk/default/${other}`, taskQueue: WORKFLOW_QUEUE, args: [input] });
+    workflow.execute('diskErasure', {
+      workflowId: `computedisk/default/${other}`,
+      taskQueue: WORKFLOW_QUEUE,
+      args: [input],
+    });
   await expect(runByHand(erasure)).rejects.toHaveProperty('cause.message', like('Did not erase disk'));
   await expect(runByHand({ ...erasure, node: 1 })).rejects.toHaveProperty('cause.message', like('The field node'));
 

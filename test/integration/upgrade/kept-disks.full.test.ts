@@ -12,10 +12,10 @@ import {
 import { erasePodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { erasureId } from '../../../workflows/ids.ts';
-import { phaseAttribute } from '../../../workflows/search-attributes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
+import { erasureId } from '../../../workflows/ids.ts';
+import { phaseAttribute } from '../../../workflows/search-attributes.ts';
 import { type Release, releaseOf, releasesSince } from '../../replay/releases.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
@@ -115,33 +115,42 @@ test.each(releasesSince('0.5.0'))(
   },
 );
 
-test.each(releasesSince('0.9.0'))('an erasure that $version has begun finishes, and is in the audit', async (release) => {
-  const disks = new NodeDisks();
-  onTestFinished(() => disks.remove());
-  let isHeld = true;
-  const runCleanup = (pod: Pod) => !(isHeld && pod.metadata.labels?.[ERASURE_LABEL]) && disks.run(pod) === undefined;
-  const plane = await startControlPlane({ agents: { runCleanup } });
-  onTestFinished(() => plane.stop());
-  const released = await switchToRelease(plane, release);
-  const disk = await deleteVm(plane, disks, release);
-  await plane.kubectl('delete', 'computedisk', disk, '--wait=false');
-  await expect.poll(() => findObject(plane.client, pods, erasePodRef(disk))).toHaveProperty('status.phase', 'Running');
-  const workflowId = erasureId({ kind: 'ComputeDisk', namespace: 'default', name: disk });
-  const hasWorkflow = release.workflowTypes.includes('diskErasure');
-  if (hasWorkflow) await exportHistories(release, plane.stack, { 'disk-erasure-open': workflowId });
+test.each(releasesSince('0.9.0'))(
+  'an erasure that $version has begun finishes, and is in the audit',
+  async (release) => {
+    const disks = new NodeDisks();
+    onTestFinished(() => disks.remove());
+    let isHeld = true;
+    const runCleanup = (pod: Pod) => !(isHeld && pod.metadata.labels?.[ERASURE_LABEL]) && disks.run(pod) === undefined;
+    const plane = await startControlPlane({ agents: { runCleanup } });
+    onTestFinished(() => plane.stop());
+    const released = await switchToRelease(plane, release);
+    const disk = await deleteVm(plane, disks, release);
+    await plane.kubectl('delete', 'computedisk', disk, '--wait=false');
+    await expect
+      .poll(() => findObject(plane.client, pods, erasePodRef(disk)))
+      .toHaveProperty('status.phase', 'Running');
+    const workflowId = erasureId({ kind: 'ComputeDisk', namespace: 'default', name: disk });
+    const hasWorkflow = release.workflowTypes.includes('diskErasure');
+    if (hasWorkflow) await exportHistories(release, plane.stack, { 'disk-erasure-open': workflowId });
 
-  await plane.holdfast('install');
-  await released.controller.stop();
-  await plane.startController();
-  const readPhase = async () => (await plane.temporal.workflow.getHandle(workflowId).describe()).typedSearchAttributes.get(phaseAttribute);
-  await expect.poll(readPhase).toBe('Erasing');
-  isHeld = false;
-  await expect.poll(() => disks.listDirectories()).toEqual([]);
-  await reportDisks(plane, disks);
-  await expect.poll(() => plane.holdfast('audit', 'vm/web')).toContain('Erased disk');
-  await expect.poll(async () => (await plane.get('computedisks')).items).toEqual([]);
-  if (hasWorkflow) await exportHistories(release, plane.stack, { 'disk-erasure-finished': await waitForStatus(plane.temporal, workflowId, 'COMPLETED') });
-});
+    await plane.holdfast('install');
+    await released.controller.stop();
+    await plane.startController();
+    const readPhase = async () =>
+      (await plane.temporal.workflow.getHandle(workflowId).describe()).typedSearchAttributes.get(phaseAttribute);
+    await expect.poll(readPhase).toBe('Erasing');
+    isHeld = false;
+    await expect.poll(() => disks.listDirectories()).toEqual([]);
+    await reportDisks(plane, disks);
+    await expect.poll(() => plane.holdfast('audit', 'vm/web')).toContain('Erased disk');
+    await expect.poll(async () => (await plane.get('computedisks')).items).toEqual([]);
+    if (hasWorkflow)
+      await exportHistories(release, plane.stack, {
+        'disk-erasure-finished': await waitForStatus(plane.temporal, workflowId, 'COMPLETED'),
+      });
+  },
+);
 
 const DELETE = { deletionPolicy: 'Delete' };
 /** Each VM's name, the kubectl command and the spec that create it, and its policy after the upgrade. */

@@ -176,6 +176,7 @@ export class Controller {
   async #call<T>(activity: () => Promise<T>) {
     const result = asyncLocalStorage.run(CONTEXT, activity).catch((error: unknown) => {
       if (this.isUp && !isApiError(error)) throw error;
+      return undefined;
     });
     const waiting = Symbol('waits for a timer');
     while ((await Promise.race([result, setImmediate(waiting)])) === waiting) vi.advanceTimersByTime(100);
