@@ -65,9 +65,19 @@ const specShape = z.object({
     .boolean()
     .optional()
     .describe('For `admit`: takes the admission back, so that the rollout waits for another one.'),
-  pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod, and `restart` only to this server.'),
+  pod: objectName
+    .optional()
+    .describe(
+      'Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod, and `restart` only to this server.',
+    ),
   podUid: z.string().max(64).optional().describe("For `restart`: leaves that pod's successor alone."),
   inPlace: z.boolean().optional().describe('For `restart` of a whole game workload: keeps the pods.'),
+  override: z
+    .boolean()
+    .optional()
+    .describe(
+      "For `restart`: also of a Release's member, or of a pod whose guard has halted an update. Also needs `patch` on the target.",
+    ),
   skipHook: z.boolean().optional().describe('For `restart` with `force`: the hook gets no last attempt.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
@@ -159,9 +169,17 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) =>
-      isServerRestart(spec) || (spec.target.kind !== 'PlayerGuard' && isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb)),
+      isServerRestart(spec) ||
+      (spec.target.kind !== 'PlayerGuard' && isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb)),
   },
   onlyForRestarts('podUid', 'pod'),
+  {
+    cel: `!has(self.override) || ${IS_RESTART}`,
+    message: 'The field override applies only to the restart of a game workload or a guard.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.override',
+    isValid: (spec) => spec.override === undefined || isServerRestart(spec),
+  },
   onlyForRestarts('skipHook', 'force'),
   {
     cel: `!has(self.inPlace) || ${IS_RESTART} && !has(self.pod) && self.target.kind != 'PlayerGuard'`,
@@ -169,7 +187,8 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
     reason: 'FieldValueInvalid',
     fieldPath: '.inPlace',
     isValid: (spec) =>
-      spec.inPlace === undefined || (isServerRestart(spec) && spec.pod === undefined && spec.target.kind !== 'PlayerGuard'),
+      spec.inPlace === undefined ||
+      (isServerRestart(spec) && spec.pod === undefined && spec.target.kind !== 'PlayerGuard'),
   },
   ...(['step', 'revision'] as const).map(
     (field): Rule<CommandSpec> => ({
@@ -227,7 +246,9 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
     reason: 'FieldValueInvalid',
     fieldPath: '.force',
     isValid: (spec) =>
-      spec.force === undefined || ['abortMigration', 'recover'].includes(spec.verb) || (isServerRestart(spec) && spec.pod !== undefined),
+      spec.force === undefined ||
+      ['abortMigration', 'recover'].includes(spec.verb) ||
+      (isServerRestart(spec) && spec.pod !== undefined),
   },
 ]);
 

@@ -1,15 +1,20 @@
 /** Stores the record of a planned move that stops a server. */
+
 import { findEditors } from '../../core/audit/editors.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { findDeletionCause } from '../../core/game-stop/occasion.ts';
 import type { Count } from '../../core/game-stop/types.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { findRequester } from '../../core/pods/stop-request.ts';
+import { equalGameTemplates } from '../../core/pods/variable-order.ts';
 import { buildStopRecord, isRecorded, type Reasons } from '../../core/records/build.ts';
 import { readChangeCause } from '../../core/rollout/change.ts';
+import { versionOf } from '../../core/rollout/skip-steps.ts';
 import type { StoppingMove } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { CheckContext } from '../pods/check-context.ts';
 import { workloadTypeOf } from '../workload/kinds.ts';
 
@@ -38,7 +43,11 @@ export async function recordMove(move: StoppingMove, context: CheckContext, coun
   const reasons = { ...(await explain(move, pod, context)), isInPlace: move.act !== 'delete' || undefined };
   return await ports.storeRecord(buildStopRecord(server, reasons)).then(
     () => true,
-    () => false,
+    (error: unknown) => {
+      const message = `A server is not stopped until its AuditRecord is stored: ${formatErrorLine(error)}`;
+      if (ports.recorder) recordWarning(ports.recorder, observed.workload, 'Stop', { reason: 'RecordFailed', message });
+      return false;
+    },
   );
 }
 
@@ -50,10 +59,12 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const target = 'revision' in move ? move.revision : input.allowance?.revision;
   // After an abort, the pod does not go where the last edit has pointed.
   if (!isScaleIn && target !== workload.status?.updateRevision) return { cause: 'Update', reason: move.reason };
-  const [from, to] = [revisionOf(pod), target].map(
-    (name) => input.revisions.find((each) => each.name === name)?.template.metadata?.annotations,
+  const [before, after] = [revisionOf(pod), target].map(
+    (name) => input.revisions.find((each) => each.name === name)?.template,
   );
-  const restarts = isScaleIn ? [] : [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]);
+  const [from, to] = [before?.metadata?.annotations, after?.metadata?.annotations];
+  const isRestart = !isScaleIn && before && after && equalGameTemplates(versionOf(before), versionOf(after));
+  const restarts = isRestart ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]) : [];
   const [restarter] = restarts.flatMap((key) => findRequester(workload, to?.[key] ?? '') ?? []);
   if (restarter !== undefined) return restarter;
   const live = await liveWorkloads.getOrInsertComputed(workload, () =>
@@ -61,9 +72,13 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   );
   const fields = isScaleIn ? ['replicas', 'scaleStrategy', 'reserveOrders'] : ['template'];
   const paths = fields.map((field) => ['spec', field]);
+  // An annotation that nobody updates passes to every later revision.
+  const old = ports.stores.controllerRevisions.get({ namespace: pod.metadata.namespace, name: revisionOf(pod) });
+  const cause = readChangeCause(workload);
+  const isNewCause = !isScaleIn && cause !== (old && readChangeCause(old));
   return {
-    cause: isScaleIn ? 'ScaleIn' : 'Update',
-    fieldManagers: live && findEditors(live, paths).slice(0, 3),
-    reason: (!isScaleIn && readChangeCause(workload)) || move.reason,
+    cause: isScaleIn ? 'ScaleIn' : isRestart ? 'Restart' : 'Update',
+    fieldManagers: live && findEditors(live, paths).slice(0, 1),
+    reason: (isNewCause && cause) || move.reason,
   };
 }

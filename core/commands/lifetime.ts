@@ -16,6 +16,9 @@ export const OUTCOME_UNKNOWN = 'OutcomeUnknown';
 /** Of the Commands that have acted, and again of those that have not. */
 const KEPT_PER_TARGET = 20;
 const KEPT_USERS_PER_VERB = 10;
+/** The restart of a server can wait for hours, and its Command then proves who has asked for it. */
+const KEPT_RESTARTS = 500;
+const RESTART_KEPT_MS = 86_400_000;
 /** Lets the sender read the result, even in a burst of Commands. */
 const MIN_KEPT_MS = 5_000;
 /** For a Command that the garbage collector will not delete with a target. */
@@ -80,6 +83,7 @@ export function findSurplus(
     ...owned.filter((command) => !mayHaveActed(command)).slice(-KEPT_PER_TARGET),
     ...acted.slice(-KEPT_PER_TARGET),
     ...listRecords(acted, goneRevisions),
+    ...acted.filter((command) => command.spec.podUid && !isOlderThan(RESTART_KEPT_MS)(command)).slice(-KEPT_RESTARTS),
   ]);
   return [
     ...owned.filter((command) => !kept.has(command)).filter(isOlderThan(MIN_KEPT_MS)),

@@ -15,6 +15,7 @@ export const requesterOf = ({ metadata, spec }: Command): StopRequester => ({
   user: spec.user,
   reason: spec.reason,
   command: metadata.name,
+  force: spec.force || undefined,
 });
 
 /**
@@ -45,6 +46,13 @@ export function buildRestartPatch(
 }
 
 export function describeRestart({ verb, user, reason, pod, force, skipHook, inPlace }: CommandSpec): string {
-  const what = force && skipHook ? 'forced restart without the hook' : force ? 'forced restart' : inPlace ? 'restart in place' : verb;
+  const what =
+    force && skipHook
+      ? 'forced restart without the hook'
+      : force
+        ? 'forced restart'
+        : inPlace
+          ? 'restart in place'
+          : verb;
   return describeCommand({ verb, by: user, reason, pod }, 'yes', what);
 }

@@ -11,6 +11,10 @@ export interface StopRequester {
   reason?: string;
   /** The name of the Command. */
   command?: string;
+  /** True if this user has asked for the force, and not somebody who came later. */
+  force?: boolean;
+  /** The request is for all servers of a guard, which take turns. */
+  takesTurns?: boolean;
 }
 
 /** `subject` is a pod's UID, or the time in a workload's template. So a copy or an old request names nobody. */
@@ -25,10 +29,19 @@ export function findRequester({ metadata }: KubernetesObject, subject = metadata
   const stored = parseObject(metadata.annotations?.[STOP_REQUEST_ANNOTATION]);
   const cause = CAUSES.find((each) => each === stored?.cause);
   if (cause === undefined || stored?.subject !== subject) return undefined;
-  const { user, reason, command } = stored ?? {};
-  return { cause, user: toText(user, 512), reason: toText(reason, 1024), command: toText(command, 253) };
+  const { user, reason, command, force } = stored ?? {};
+  return {
+    cause,
+    user: toText(user, 512),
+    reason: toText(reason, 1024),
+    command: toText(command, 253),
+    force: force === true || undefined,
+  };
 }
 
 /** The name of its Command, whatever its subject. */
 export const lastRequestOf = ({ metadata }: KubernetesObject): unknown =>
   parseObject(metadata.annotations?.[STOP_REQUEST_ANNOTATION])?.command;
+
+export const takesTurns = ({ metadata }: KubernetesObject): boolean =>
+  parseObject(metadata.annotations?.[STOP_REQUEST_ANNOTATION])?.takesTurns === true;

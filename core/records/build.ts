@@ -27,7 +27,10 @@ import {
 import { hasEvictionsReviewed } from '../pods/protected.ts';
 import { shortHash } from '../util/hash.ts';
 
-export type Reasons = Pick<StopRecord, 'cause' | 'user' | 'command' | 'fieldManagers' | 'reason' | 'isInPlace'>;
+export type Reasons = Pick<
+  StopRecord,
+  'cause' | 'user' | 'command' | 'force' | 'fieldManagers' | 'reason' | 'isInPlace'
+>;
 
 /** `pod` is as it was before the stop. */
 interface StoppedServer extends Partial<Grounds> {
@@ -37,7 +40,8 @@ interface StoppedServer extends Partial<Grounds> {
   nowMs: number;
 }
 
-export const hashImages = ({ spec }: Pod): string => shortHash(String(runningContainers(spec).map(({ image }) => image)));
+export const hashImages = ({ spec }: Pod): string =>
+  shortHash(String(runningContainers(spec).map(({ image }) => image)));
 
 export const toRecord = (name: string, spec: AuditRecordSpec): AuditRecord => ({
   apiVersion: HOLDFAST_API_VERSION,
@@ -85,11 +89,14 @@ export function buildStopRecord(server: StoppedServer, reasons: Reasons): AuditR
 /** For a pod that has gone without a permit, as with its node or its namespace. `after` is the first version that shows that. */
 export function buildUnpermittedRecord(server: StoppedServer, after: Pod): AuditRecord {
   const disruption = conditionOf(after, 'DisruptionTarget');
+  // A request that still waited has not caused this.
+  const requester = findRestartRequester(after);
   const reasons: Reasons =
-    findRestartRequester(after) ??
-    (disruption?.status === 'True'
+    disruption?.status === 'True'
       ? { cause: 'Disruption', reason: disruption.reason?.slice(0, 1024) }
-      : { cause: 'Deletion' });
+      : requester?.force
+        ? requester
+        : { cause: 'Deletion' };
   const hook = findStopHookType(server.workload, 'eviction') && 'unawaited';
   const nowMs = (isTerminating(after) && deletionRequestedAtMs(after)) || server.nowMs;
   const record = buildStopRecord({ ...server, hook, nowMs }, reasons);

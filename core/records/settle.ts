@@ -33,9 +33,11 @@ export function settleStop(stop: StopRecord, sighting: Sighting): StopRecord | '
   const during = stop.isInPlace ? 'in-place update' : 'deletion';
   const end = ends.find((each) => each.during === during && each.atMs >= permittedMs - CLOCK_SKEW_MS);
   if (end !== undefined) return { ...stop, end: end.verdict, exitCode: end.exitCode };
-  const mayStillEnd = pod !== undefined && (stop.isInPlace ? isActive(pod) && isPatchPending(pod, nowMs) : !isTerminal(pod));
+  const mayStillEnd =
+    pod !== undefined && (stop.isInPlace ? isActive(pod) && isPatchPending(pod, nowMs) : !isTerminal(pod));
   const killedMs =
-    pod && (parseTimestampMs(pod.metadata.deletionTimestamp) || permittedMs + terminationGraceSecondsOf(pod.spec) * 1000);
+    pod &&
+    (parseTimestampMs(pod.metadata.deletionTimestamp) || permittedMs + terminationGraceSecondsOf(pod.spec) * 1000);
   return mayStillEnd && nowMs < (killedMs ?? 0) + REPORT_MS ? 'wait' : { ...stop, end: 'unknown' };
 }
 
@@ -62,6 +64,7 @@ export function provesRequester({ spec, status }: Command, record: AuditRecord['
     status.phase !== 'Rejected' &&
     spec.verb === 'restart' &&
     isForServer &&
+    (spec.force || undefined) === stop?.force &&
     (spec.podUid ?? stop?.podUid) === stop?.podUid &&
     spec.user === stop?.user &&
     (spec.reason || undefined) === stop.reason

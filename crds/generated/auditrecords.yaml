@@ -125,11 +125,14 @@ spec:
                       description: The Command in which that user did.
                       type: string
                       maxLength: 253
+                    force:
+                      description: True if that user has asked for the force.
+                      type: boolean
                     isVerified:
                       description: True if that Command proves the name.
                       type: boolean
                     fieldManagers:
-                      description: The tools whose edit of the spec has caused it.
+                      description: The tool whose edit of the spec has caused it.
                       maxItems: 3
                       type: array
                       items:

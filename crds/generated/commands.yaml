@@ -74,6 +74,10 @@ spec:
                   message: The field podUid applies only to the restart of a server, with the field pod.
                   reason: FieldValueInvalid
                   fieldPath: .podUid
+                - rule: "!has(self.override) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"]"
+                  message: The field override applies only to the restart of a game workload or a guard.
+                  reason: FieldValueInvalid
+                  fieldPath: .override
                 - rule: "!has(self.skipHook) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.force)"
                   message: The field skipHook applies only to the restart of a server, with the field force.
                   reason: FieldValueInvalid
@@ -257,6 +261,9 @@ spec:
                   maxLength: 64
                 inPlace:
                   description: "For `restart` of a whole game workload: keeps the pods."
+                  type: boolean
+                override:
+                  description: "For `restart`: also of a Release's member, or of a pod whose guard has halted an update. Also needs `patch` on the target."
                   type: boolean
                 skipHook:
                   description: "For `restart` with `force`: the hook gets no last attempt."

@@ -38,10 +38,17 @@ const VALIDATIONS = [
     messageExpression: lacksVerb('"restart"'),
     reason: 'Forbidden',
   },
-  // Whoever may only restart must not cut players off.
+  // Whoever may only restart must not ship a version, or hold up a Release.
+  {
+    expression: `!object.spec.?override.orValue(false) || ${hasVerb('"patch"')}`,
+    messageExpression: lacksVerb('"patch"'),
+    reason: 'Forbidden',
+  },
+  // Nor cut players off.
   {
     expression: `!has(object.spec.pod) || !object.spec.?force.orValue(false) || authorizer.group("").resource("pods").namespace(request.namespace).name(object.spec.pod).check("delete").allowed()`,
-    messageExpression: 'request.userInfo.username + " lacks the RBAC verb delete on pods/" + object.spec.pod + ", which spec.force needs"',
+    messageExpression:
+      'request.userInfo.username + " lacks the RBAC verb delete on pods/" + object.spec.pod + ", which spec.force needs"',
     reason: 'Forbidden',
   },
   {

@@ -21,7 +21,11 @@ export interface AllowedRemoval extends Partial<Grounds> {
 const STORED_CAUSES = { restart: 'Restart', deletedOwner: 'WorkloadDeletion', taint: 'Taint' } as const;
 
 /** @throws ApiError, unless the removal is forced. The leader then records what it sees. */
-export async function recordRemoval(ports: PodRemovalPorts, removal: AllowedRemoval, signal: AbortSignal): Promise<void> {
+export async function recordRemoval(
+  ports: PodRemovalPorts,
+  removal: AllowedRemoval,
+  signal: AbortSignal,
+): Promise<void> {
   const { stop, request } = removal;
   const server = { ...removal, pod: stop.pod, workload: stop.workload, nowMs: ports.clocks.serverMs() };
   if (ports.storeRecord === undefined || !isRecorded(server)) return;
@@ -39,15 +43,18 @@ async function explain(
   { stop: { pod, isForced }, request, stored, owner }: AllowedRemoval,
   signal: AbortSignal,
 ): Promise<Reasons> {
-  if (stored === 'deletedOwner' || (stored && (request === undefined || (isForced && stored === 'restart'))))
-    return (stored === 'restart' && findRestartRequester(pod)) || { cause: STORED_CAUSES[stored] };
+  const requester = stored === 'restart' ? findRestartRequester(pod) : undefined;
+  // Whoever has only asked, and waited, must not be named for another's force.
+  if (requester && (isForced ? requester.force : request === undefined)) return requester;
+  if (stored === 'deletedOwner' || (stored && request === undefined)) return { cause: STORED_CAUSES[stored] };
   if (owner === undefined)
     return { cause: request?.isEviction ? 'Eviction' : 'Deletion', user: request?.user?.slice(0, 512) };
   const deployment = await readDeployment(client, owner, signal);
   const [edited, isUpdate] = [deployment ?? owner, findOwnerWish(pod, owner, deployment) === 'Update'];
   return {
     cause: isUpdate ? 'Update' : 'ScaleIn',
-    fieldManagers: findEditors(edited, [['spec', isUpdate ? 'template' : 'replicas']]).slice(0, 3),
-    reason: isUpdate ? readChangeCause(edited) : undefined,
+    fieldManagers: findEditors(edited, [['spec', isUpdate ? 'template' : 'replicas']]).slice(0, 1),
+    // The old ReplicaSet has the cause of its own revision, which nobody may have updated since.
+    reason: isUpdate && readChangeCause(edited) !== readChangeCause(owner) ? readChangeCause(edited) : undefined,
   };
 }

@@ -4,7 +4,9 @@
  */
 
 import type { RecorderPorts } from '../../activities/ports.ts';
+import { isRemovalAllowed } from '../../core/admission/protection.ts';
 import { isDeletedWithPods, isRestartRequested } from '../../core/admission/requests.ts';
+import { awaitsTurn } from '../../core/guards/restart-turn.ts';
 import { isGuarded } from '../../core/guards/select.ts';
 import { findGuardedGrace, findLongerGrace } from '../../core/pods/grace-period.ts';
 import { findTaintEvictionMs } from '../../core/pods/node-taints.ts';
@@ -15,12 +17,14 @@ import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import type { PodRemovalPorts } from '../admission/judge-stop.ts';
 import { reviewRemoval } from '../admission/pod-removal.ts';
+import { listServers, type ServerPorts } from '../players/servers.ts';
 import type { CachedServer, Duty } from './loop.ts';
 
 /** Changes of the pod and its HookRun come at once. This is for claims and results that expire, and is below their validity. */
 const REPEAT_MS = 20_000;
+const TURN_CHECK_MS = 2_000;
 
-export type RemovalPorts = PodRemovalPorts & Pick<RecorderPorts, 'recorder'>;
+export type RemovalPorts = PodRemovalPorts & ServerPorts & Pick<RecorderPorts, 'recorder'>;
 
 export const finishRemovals = (ports: RemovalPorts): Duty => ({
   failureMessage: 'failed to finish the removal of a pod; retrying',
@@ -29,6 +33,12 @@ export const finishRemovals = (ports: RemovalPorts): Duty => ({
   async perform(server, signal) {
     const dueInMs = findDueMs(server) - ports.nowMs();
     if (dueInMs > 0) return { afterMs: Math.min(dueInMs, REPEAT_MS) };
+    const { pod, workload } = server;
+    const isInTurn =
+      workload?.kind !== 'PlayerGuard' ||
+      isRemovalAllowed(pod) ||
+      !awaitsTurn(pod, listServers(ports, workload), ports.nowMs());
+    if (!isInTurn) return { afterMs: TURN_CHECK_MS };
     await remove(ports, server, signal);
     return { afterMs: REPEAT_MS };
   },

@@ -50,7 +50,7 @@ export async function forceRestart(client: KubernetesClient, pod: Pod, options: 
       createCommand(client, { ...request, verb: 'restart', reason, force: true, skipHook }, { dryRun }),
     )
     .catch((error: unknown) => void warnings.push(`the audit will lack your name. ${formatErrorLine(error)}`));
-  const requester = command ? requesterOf(command) : { cause: 'Restart' as const, reason };
+  const requester = command ? requesterOf(command) : { cause: 'Restart' as const, reason, force: true };
   if (skipHook || !(await observe(client, pod)).needsHook) {
     await deleteNow(client, pod, requester, dryRun);
     return warnings;

@@ -12,7 +12,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { playerGuards, pods } from '../../../kubernetes/resource-types.ts';
+import { COMMAND_TARGETS, playerGuards, pods } from '../../../kubernetes/resource-types.ts';
+import { canI } from '../../../kubernetes/self-review.ts';
 import { type CommandRequest, createCommand, submitCommand } from '../commands/submit.ts';
 import { readWorkload } from './adapters.ts';
 import { editTemplate, listHolds, type TemplateEdit } from './template-edits.ts';
@@ -53,7 +54,13 @@ export async function sendRestart(
   request: Omit<CommandRequest, 'verb'>,
   { reason, dryRun }: RestartOptions,
 ): Promise<string> {
-  const command = { ...request, verb: 'restart', reason } as const;
+  const { namespace, target, pod } = request;
+  const { group, plural: resource } = COMMAND_TARGETS[target.kind];
+  // Nobody has looked at each server of a whole guard.
+  const mayOverride = target.kind === 'PlayerGuard' ? pod !== undefined : pod === undefined;
+  const override =
+    mayOverride && (await canI(client, { verb: 'patch', group, resource, namespace, name: target.name }));
+  const command = { ...request, verb: 'restart', reason, override: override || undefined } as const;
   if (dryRun) return await createCommand(client, command, { dryRun }).then(() => '');
   return (await submitCommand(client, command, { withdraws: true })).message ?? '';
 }

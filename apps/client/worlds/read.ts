@@ -1,4 +1,5 @@
 /** Reads the worlds of a game workload or a guarded one, with their backups and its revisions. */
+
 import { worldIdOf } from '../../../core/backups/worlds/observation.ts';
 import { listWriters, workloadOf } from '../../../core/backups/worlds/servers.ts';
 import { listOwnClaims } from '../../../core/backups/worlds/stops.ts';
@@ -11,6 +12,7 @@ import { ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { awaitsBackup, isActive, revisionNameOf } from '../../../core/pods/predicates.ts';
 import { readWorldRecord } from '../../../core/pods/world-record.ts';
 import { listWorlds, listWorldsFor, type World as Volume, worldsOf } from '../../../core/pods/worlds.ts';
+import { serverOf } from '../../../core/restic/listed.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -28,7 +30,7 @@ import {
   statefulSets,
 } from '../../../kubernetes/resource-types.ts';
 import { listBackups } from '../compute-node/read.ts';
-import { type Revision, serverOf, timeOf, type World } from './choice.ts';
+import { type Revision, timeOf, type World } from './choice.ts';
 
 export type Guarded = (Deployment | StatefulSet) & { kind: string };
 

@@ -33,6 +33,9 @@ spec:
     - expression: '!has(object.spec.restart) || !object.spec.restart || authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check("restart").allowed()'
       messageExpression: request.userInfo.username + " lacks the RBAC verb " + "restart" + " on " + variables.resource + "/" + object.spec.target.name
       reason: Forbidden
+    - expression: '!object.spec.?override.orValue(false) || authorizer.group(variables.group).resource(variables.resource).namespace(request.namespace).name(object.spec.target.name).check("patch").allowed()'
+      messageExpression: request.userInfo.username + " lacks the RBAC verb " + "patch" + " on " + variables.resource + "/" + object.spec.target.name
+      reason: Forbidden
     - expression: '!has(object.spec.pod) || !object.spec.?force.orValue(false) || authorizer.group("").resource("pods").namespace(request.namespace).name(object.spec.pod).check("delete").allowed()'
       messageExpression: request.userInfo.username + " lacks the RBAC verb delete on pods/" + object.spec.pod + ", which spec.force needs"
       reason: Forbidden

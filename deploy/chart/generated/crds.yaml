@@ -13031,6 +13031,10 @@ spec:
                   message: The field podUid applies only to the restart of a server, with the field pod.
                   reason: FieldValueInvalid
                   fieldPath: .podUid
+                - rule: "!has(self.override) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"]"
+                  message: The field override applies only to the restart of a game workload or a guard.
+                  reason: FieldValueInvalid
+                  fieldPath: .override
                 - rule: "!has(self.skipHook) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.force)"
                   message: The field skipHook applies only to the restart of a server, with the field force.
                   reason: FieldValueInvalid
@@ -13214,6 +13218,9 @@ spec:
                   maxLength: 64
                 inPlace:
                   description: "For `restart` of a whole game workload: keeps the pods."
+                  type: boolean
+                override:
+                  description: "For `restart`: also of a Release's member, or of a pod whose guard has halted an update. Also needs `patch` on the target."
                   type: boolean
                 skipHook:
                   description: "For `restart` with `force`: the hook gets no last attempt."
@@ -15459,11 +15466,14 @@ spec:
                       description: The Command in which that user did.
                       type: string
                       maxLength: 253
+                    force:
+                      description: True if that user has asked for the force.
+                      type: boolean
                     isVerified:
                       description: True if that Command proves the name.
                       type: boolean
                     fieldManagers:
-                      description: The tools whose edit of the spec has caused it.
+                      description: The tool whose edit of the spec has caused it.
                       maxItems: 3
                       type: array
                       items:

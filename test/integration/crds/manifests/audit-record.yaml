@@ -16,6 +16,7 @@ spec:
     images: x7k2p9f
     user: ana
     command: world-x7k2p
+    force: true
     isVerified: true
     fieldManagers: [helm]
     reason: it lags

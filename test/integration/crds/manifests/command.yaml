@@ -120,4 +120,5 @@ spec:
   verb: restart
   user: ana
   inPlace: true
+  override: true
   notAfter: "2026-01-01T10:01:00Z"
