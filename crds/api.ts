@@ -246,3 +246,6 @@ export const LOCK_LABEL = `${COMPUTE_GROUP}/lock`;
 export const BACKUP_ON_STOP = 'holdfast.dev/backup-on-stop';
 /** A backup records no more of its claim's labels. */
 export const MAX_CLAIM_LABELS = 64;
+
+/** Of the hook commands for single pods, the oldest are dropped. A command applies only to earlier hook runs and is acted on soon. */
+export const MAX_POD_COMMANDS = 100;

@@ -165,7 +165,7 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
   {
     cel: `(${IS_RESTART}) || self.target.kind != 'PlayerGuard' && (${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
     message:
-      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs. A game workload also takes restart, and a PlayerGuard nothing else.',
+      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, a PlayerGuard takes restart, a workload takes the other verbs, and a game workload also restart.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) =>

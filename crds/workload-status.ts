@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { MAX_PREVIOUS_REVISIONS } from './api.ts';
+import { MAX_POD_COMMANDS, MAX_PREVIOUS_REVISIONS } from './api.ts';
 import { conditionSchema } from './condition.ts';
 import { configStatusSchema } from './config.ts';
 import type { PrinterColumn } from './custom-resource.ts';
@@ -275,7 +275,11 @@ export const workloadStatusFields = {
     ),
   hookCommands: hookCommandTimesSchema
     .extend({
-      pods: z.record(z.string(), hookCommandTimesSchema).optional().describe('Those for one pod, by its name.'),
+      pods: z
+        .record(z.string(), hookCommandTimesSchema)
+        .meta({ maxProperties: MAX_POD_COMMANDS })
+        .optional()
+        .describe('Those for one pod, by its name.'),
     })
     .optional()
     .describe('The commands for lifecycle hooks, from which a rebuilt workflow continues.'),

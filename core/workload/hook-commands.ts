@@ -1,5 +1,6 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
+import { MAX_POD_COMMANDS } from '../../crds/api.ts';
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import { getHookTypeForField } from '../hooks/lifecycle.ts';
 import { factsOf } from '../reasons.ts';
@@ -11,9 +12,6 @@ type StoredCommands = GameWorkloadStatus['hookCommands'];
 
 export const HOOK_COMMANDS = ['retry', 'skip', 'abort'] as const;
 export type HookCommand = (typeof HOOK_COMMANDS)[number];
-
-/** The oldest entries are dropped. A command applies only to earlier hook runs and is acted on soon. */
-const MAX_POD_COMMANDS = 100;
 
 const TIMESTAMP_FIELDS: Record<HookCommand, keyof HookCommandTimes> = {
   retry: 'retriedAtMs',

@@ -1841,6 +1841,7 @@ spec:
                     pods:
                       description: Those for one pod, by its name.
                       type: object
+                      maxProperties: 100
                       additionalProperties:
                         type: object
                         properties:

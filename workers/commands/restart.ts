@@ -105,7 +105,7 @@ async function restartServers(
 
 /** A guarded pod's successor gets the latest template. */
 function findHalt(target: GameWorkload | PlayerGuard, servers: Pod[]): string | undefined {
-  if (target.kind !== 'PlayerGuard' || target.status?.waiting !== 'Update') return undefined;
+  if (target.kind !== 'PlayerGuard' || !target.status?.waiting?.split(',').includes('Update')) return undefined;
   const [failure] = servers
     .map((pod) => findBackupHold(pod, target.spec.backupOnStop))
     .filter((hold) => hold?.reason === 'BackupFailed');
