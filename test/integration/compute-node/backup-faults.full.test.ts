@@ -120,7 +120,7 @@ test('the stage of a deleted backup outlives its pod until another pod has erase
   expect(await plane.kubectl('get', 'events')).not.toContain('VolumeNotErased');
   await expect
     .poll(() => plane.holdfast('audit', '-o', 'json'))
-    .toMatch(/Erased temporary data of VM `[\w-]+` in claim `[\w-]*sunday-stage`/);
+    .toMatch(/Erased temporary data of VM `db` in claim `backup-sunday-\w+-stage`/);
 });
 
 test("a backup names the restic pod's node if that dies", async () => {
