@@ -3,6 +3,7 @@
 import {
   API_GROUP,
   API_VERSION_NAME,
+  AUDIT_RECORD,
   COMMAND,
   COMPUTE_BACKUP_REPOSITORY,
   COMPUTE_BACKUP_SCHEDULE,
@@ -18,11 +19,11 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
-  AUDIT_RECORD,
   NOTIFIER,
   PLAYER_GUARD,
   RELEASE,
 } from '../crds/api.ts';
+import type { AuditRecord } from '../crds/audit-record.ts';
 import type { Autoscaler } from '../crds/autoscaler.ts';
 import type { Command } from '../crds/command.ts';
 import type { ComputeBackupRepository } from '../crds/compute/compute-backup-repository.ts';
@@ -50,7 +51,6 @@ import type {
   WebhookConfiguration,
 } from '../crds/kubernetes.ts';
 import type { LimitRange } from '../crds/limit-range.ts';
-import type { AuditRecord } from '../crds/audit-record.ts';
 import type { Notifier } from '../crds/notifier.ts';
 import type { PlayerGuard } from '../crds/player-guard.ts';
 import type { Release } from '../crds/release/release.ts';

@@ -38,4 +38,5 @@ export const reviewAccess = async (
   sender: { user: string; groups?: string[] },
   resourceAttributes: { verb: string; resource: string; namespace: string; name: string },
 ): Promise<boolean> =>
-  (await review(client, 'authorization.k8s.io', 'SubjectAccessReview', { ...sender, resourceAttributes }))?.allowed === true;
+  (await review(client, 'authorization.k8s.io', 'SubjectAccessReview', { ...sender, resourceAttributes }))?.allowed ===
+  true;

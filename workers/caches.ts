@@ -111,7 +111,10 @@ export class Caches {
       // `ServedNamespaces` has reported that once for all resources.
       if (where !== namespace && served?.has(where ?? '') === false) return;
       metrics.watchFailed(type.plural);
-      log.warn({ resource: type.plural, namespace: where, problem: formatErrorLine(problem) }, 'watch failed; retrying');
+      log.warn(
+        { resource: type.plural, namespace: where, problem: formatErrorLine(problem) },
+        'watch failed; retrying',
+      );
     };
     let wasMissing = false;
     this.#watches.add(type, store, {

@@ -1,6 +1,5 @@
 /** The operator process: the start-up checks, what all features share, and the manager that runs them. */
 
-import { createRecordStore } from '../activities/records/store.ts';
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import { BACKUP_INDEXES } from '../activities/backups/indexes.ts';
@@ -9,6 +8,7 @@ import { createTurns } from '../activities/fairness/turns.ts';
 import { AgonesSdk } from '../activities/pods/agones-sdk.ts';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Stores } from '../activities/ports.ts';
+import { createRecordStore } from '../activities/records/store.ts';
 import { listCachedWorkloads } from '../activities/workload/kinds.ts';
 import { isCoveredByEvictionWebhook } from '../core/admission/eviction-webhook.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';

@@ -6,7 +6,10 @@ import { auditRecords } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 
 /** Replaces the record of that name, unless `isFallback`. @throws ApiError if another attempt may work. */
-export type StoreRecord = (record: AuditRecord, options?: { isFallback?: boolean; signal?: AbortSignal }) => Promise<void>;
+export type StoreRecord = (
+  record: AuditRecord,
+  options?: { isFallback?: boolean; signal?: AbortSignal },
+) => Promise<void>;
 
 /** In Holdfast's own namespace, no team can forge a record or delete it, and it outlasts the team's namespace. */
 export const createRecordStore =

@@ -92,7 +92,9 @@ function toResult(workload: GameWorkload): WritePausedResult {
 const isRejection = (error: unknown): error is ApiError => isApiError(error, 'forbidden', 'invalid', 'badRequest');
 
 const describeRejection = ({ act }: PauseWrite, { message }: ApiError): string =>
-  formatStatusMessage(`spec.updateStrategy.paused could not be ${act === 'set' ? 'set to true' : 'cleared'}: ${message}`);
+  formatStatusMessage(
+    `spec.updateStrategy.paused could not be ${act === 'set' ? 'set to true' : 'cleared'}: ${message}`,
+  );
 
 /**
  * Reads field ownership from `managedFields`. The stores strip that field, so pass an object read from the API server.

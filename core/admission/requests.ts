@@ -36,7 +36,11 @@ export const isDeletedWithPods = (owner: KubernetesObject | undefined): boolean 
  * The deletion of a GameServer. A matchmaker ends its match that way, so the pod loses its claims, as after the game's own
  * `Shutdown`. The same write keeps new claims off it. The stop still waits for the hook and the players.
  */
-export const buildDeletionPatch = ({ metadata: { uid } }: Pod, resourceVersion?: string, requester?: StopRequester): object => ({
+export const buildDeletionPatch = (
+  { metadata: { uid } }: Pod,
+  resourceVersion?: string,
+  requester?: StopRequester,
+): object => ({
   metadata: {
     ...{ uid, resourceVersion },
     labels: { [STATE_LABEL]: 'retired', [CLAIM_LABEL]: null },

@@ -187,7 +187,8 @@ function choose(stop: Stop, runs: readonly StopRun[]): Step {
     if (option.next === 'claim') return { next: 'claim' };
     if (option.next !== 'stop') continue;
     const { permit, hook } = option;
-    if (count === undefined || !needsQuery(permit) || passesLastCheck(permit, count)) return { next: 'stop', permit, hook };
+    if (count === undefined || !needsQuery(permit) || passesLastCheck(permit, count))
+      return { next: 'stop', permit, hook };
   }
   const awaited = options.flatMap((option) => ('needsRun' in option && !option.needsRun ? (option.run ?? []) : []));
   const followed = awaited.find(({ hookRun }) => !isTerminal(hookRun?.status?.phase)) ?? awaited[0];

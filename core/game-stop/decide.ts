@@ -16,14 +16,22 @@ import { isSilenceEmpty } from './rules.ts';
 import { hasMatch, listGameRestarts, readServerState, type ServerState } from './server-state.ts';
 import type { Grounds, LastCheck, Stop, StopCause, StopDecision, StopPermit } from './types.ts';
 
-const allow = (check: LastCheck, hook?: Grounds['hook']): StopDecision => ({ next: 'stop', permit: check as StopPermit, hook });
+const allow = (check: LastCheck, hook?: Grounds['hook']): StopDecision => ({
+  next: 'stop',
+  permit: check as StopPermit,
+  hook,
+});
 
 export function decideStop(asked: Stop): StopDecision {
   const stop = hasOutdatedRun(asked) ? { ...asked, run: undefined } : asked;
   const { workload, run } = stop;
   const countsPlayers = workload.spec.players !== undefined;
   if (listGameRestarts(stop)?.length === 0) return allow('none');
-  if (stop.isOverridden) return allow(countsPlayers ? 'waived' : 'none', findStopHookType(workload, stop.cause, stop.hookCause) && 'unawaited');
+  if (stop.isOverridden)
+    return allow(
+      countsPlayers ? 'waived' : 'none',
+      findStopHookType(workload, stop.cause, stop.hookCause) && 'unawaited',
+    );
   // A plan asks about every old pod, and most workloads have nothing to wait for.
   if (!asksBeforeStop(workload, stop.cause, stop.hookCause) && !hasMatch(stop)) return allow('none');
   const server = readServerState(stop);

@@ -1,8 +1,9 @@
 /** The admission policies that limit Holdfast's own accounts, because RBAC cannot limit a patch to a field or leave out a namespace. */
-import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
+
 import { COPY_LABEL } from '../../core/config-maps/copies.ts';
 import { SECRET_COPY_PREFIX } from '../../core/deletion/secret-copy.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { SERVICE_KIND_LABEL } from '../../core/pods/own-service.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP, HOOK_TEMPLATE, PLAYER_GUARD } from '../../crds/api.ts';
@@ -55,7 +56,10 @@ const UNPINS = `${differOnlyIn('spec', 'key == "selector"')} && ${differOnlyIn('
 const ONLY_RESTARTS = [
   differOnlyIn('spec.?template', 'key == "metadata"'),
   differOnlyIn('spec.?template.?metadata', 'key == "annotations"'),
-  differOnlyIn('spec.?template.?metadata.?annotations', `key in ${JSON.stringify([RESTARTED_AT, RESTARTED_IN_PLACE_AT])}`),
+  differOnlyIn(
+    'spec.?template.?metadata.?annotations',
+    `key in ${JSON.stringify([RESTARTED_AT, RESTARTED_IN_PLACE_AT])}`,
+  ),
 ].join(' && ');
 
 const IS_GIVEN = `${OWNING_LABELS}.exists(key, key in oldObject.metadata.?labels.orValue({}))`;

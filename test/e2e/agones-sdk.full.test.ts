@@ -13,6 +13,7 @@ import { connectApi } from '../../tools/devstack/api.ts';
 import { readCredentials } from '../../tools/devstack/credentials.ts';
 import { pushImage } from '../../tools/devstack/images/build.ts';
 import { buildCachedImage, type CachedImage } from '../../tools/devstack/images/cached.ts';
+import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import { commandsWithToken } from '../support/developer.ts';
 import { eventually } from '../support/eventually.ts';
@@ -35,7 +36,6 @@ import { type ChartFixture, RELEASE, SYSTEM } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { claim, waitForOffers, waitForRemoval } from './fleet.ts';
 import { useGames } from './games/fixture.ts';
-import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 
 const [V1, V2] = [SKIRMISH_IMAGE.name, 'example/skirmish:2'];
 const REMATCHES = 11;

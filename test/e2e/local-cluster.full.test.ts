@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { publishGameServer } from '../../tools/devstack/arena/image.ts';
+import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../tools/devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
@@ -15,7 +16,6 @@ import { describeWith } from '../support/prerequisites.ts';
 import { createStandIns, DOCKER_STAND_IN } from '../support/stand-ins.ts';
 import { RELEASE, SYSTEM } from './chart.ts';
 import { publishChartImages, publishTrialTemporal } from './images.ts';
-import { HOLDFAST } from '../../tools/devstack/images/holdfast.ts';
 
 const readYaml = (path: string) => parse(readFileSync(join(ROOT, path), 'utf8'));
 

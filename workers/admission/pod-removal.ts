@@ -77,7 +77,12 @@ const kindOf = (request: AdmissionRequest): Removal['kind'] =>
 export const createPodRemovalPlugin =
   (ports: PodRemovalPorts): AdmissionPlugin =>
   async (request, signal) => {
-    const removal = { ...readTarget(request), kind: kindOf(request), cause: describeRemoval(request), user: request.userInfo?.username };
+    const removal = {
+      ...readTarget(request),
+      kind: kindOf(request),
+      cause: describeRemoval(request),
+      user: request.userInfo?.username,
+    };
     const { response, pod, drained, longer } = await reviewRemoval(ports, removal, signal);
     const isRemoved = response.allowed && pod !== undefined && !removal.isDryRun;
     if (isRemoved && removal.kind === 'eviction') await leaveBudget(ports, pod, signal);

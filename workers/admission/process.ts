@@ -1,8 +1,8 @@
 /** The process of `holdfast admission`. It is apart from the controllers, so that it outlasts their upgrades and Temporal's outages. */
 
-import { createRecordStore } from '../../activities/records/store.ts';
 import type { Logger } from 'pino';
 import { Registry } from 'prom-client';
+import { createRecordStore } from '../../activities/records/store.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { createProcessClocks } from '../../kubernetes/clocks.ts';
 import { playerGuards } from '../../kubernetes/resource-types.ts';

@@ -1,17 +1,14 @@
 /** Registers the queries of `spec.players`, PlayerGuards, the loop over servers, and the checks of network paths. */
 
+import type { Client } from '@temporalio/client';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { asWorkload } from '../../core/guards/select.ts';
 import { joinPaths } from '../../core/paths/findings.ts';
 import { GUARD_LABEL } from '../../crds/api.ts';
+import type { AuditRecord } from '../../crds/audit-record.ts';
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
-import type { Client } from '@temporalio/client';
-import type { AuditRecord } from '../../crds/audit-record.ts';
-import { startRecordRun } from '../records/deliver.ts';
-import { RECORD_INDEXES } from '../records/settle.ts';
-import { keepRecords } from '../records/task.ts';
 import { auditRecords, pods } from '../../kubernetes/resource-types.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import { keepSecretCopies } from '../deletion/secret-copies.ts';
@@ -24,6 +21,9 @@ import { findClosedPaths, reportPaths } from '../paths/task.ts';
 import { WebhookCheck } from '../paths/webhook-check.ts';
 import { keepBudgets, watchBudgets } from '../protection/budgets.ts';
 import { WebhookReach } from '../protection/reach.ts';
+import { startRecordRun } from '../records/deliver.ts';
+import { RECORD_INDEXES } from '../records/settle.ts';
+import { keepRecords } from '../records/task.ts';
 import { announceStops } from '../servers/countdown.ts';
 import { keepLabels } from '../servers/labels.ts';
 import { watchServers } from '../servers/loop.ts';

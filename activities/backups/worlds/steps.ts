@@ -1,10 +1,11 @@
 /** The steps of a claim's ComputeNodeBackup. Each reads the current state, so a retry or a duplicate is harmless. */
+
+import { buildRestartRequest } from '../../../core/admission/requests.ts';
 import { buildHoldRun, findHeldPod } from '../../../core/backups/worlds/hold.ts';
 import { listServersToStop, type WorldStep } from '../../../core/backups/worlds/plan.ts';
 import { listWorldNotes } from '../../../core/backups/worlds/reports.ts';
 import { type Backup, isSettled } from '../../../core/restic/backup.ts';
 import { BACKUP_FINALIZER } from '../../../core/restic/names.ts';
-import { buildRestartRequest } from '../../../core/admission/requests.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';

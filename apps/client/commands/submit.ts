@@ -66,7 +66,11 @@ export async function submitCommand(
 }
 
 /** Does not wait for the result. @throws NotSubmittedError, NoResultError */
-export async function createCommand(client: KubernetesClient, { namespace, ...request }: CommandRequest, { dryRun = false } = {}): Promise<Command> {
+export async function createCommand(
+  client: KubernetesClient,
+  { namespace, ...request }: CommandRequest,
+  { dryRun = false } = {},
+): Promise<Command> {
   const { user, serverTimeMs } = await reviewSelf(client).catch((cause: unknown) => {
     throw new NotSubmittedError(`The Kubernetes API server cannot be used: ${formatErrorLine(cause)}`, { cause });
   });

@@ -1,9 +1,8 @@
 /** Plans and starts the restore of a claim. */
 import { WORLD_ANNOTATION, worldIdOf } from '../../../core/backups/worlds/observation.ts';
 import { isServer, listWriters } from '../../../core/backups/worlds/servers.ts';
-import { revisionNameOf } from '../../../core/pods/predicates.ts';
 import { UserFacingError } from '../../../core/errors.ts';
-import { isActive, isTerminating } from '../../../core/pods/predicates.ts';
+import { isActive, isTerminating, revisionNameOf } from '../../../core/pods/predicates.ts';
 import { isRestoreOpen } from '../../../core/restic/backup.ts';
 import { isBeingForgotten, isGoodBackup } from '../../../core/restic/listed.ts';
 import { printable } from '../../../core/util/printable.ts';

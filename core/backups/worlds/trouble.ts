@@ -35,6 +35,8 @@ export function findBackupFailure(
     const last = listAtStops(listBackups(claim)).find((backup) => !isOpen(backup) || backup.status?.blockedSince);
     if (last && (hasFailed(last) || isOpen(last))) return { reason: 'BackupFailed', message: describeFailure(last) };
   }
-  const pod = pods.find((each) => isActive(each) && isReady(each) && awaitsBackup(each) && listOwnClaims(each).length === 0);
+  const pod = pods.find(
+    (each) => isActive(each) && isReady(each) && awaitsBackup(each) && listOwnClaims(each).length === 0,
+  );
   return pod && { reason: 'NoOwnClaim', message: describeNoClaim(pod) };
 }

@@ -1,6 +1,5 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
-import { findLockBlocker } from './claim-locks.ts';
 import type { HookCause } from '../../../crds/hook-cause.ts';
 import { fleetOf } from '../../claims/claim.ts';
 import type { StopPermit } from '../../game-stop/types.ts';
@@ -18,6 +17,7 @@ import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { listWriters } from '../../pods/worlds.ts';
 import { findBackupHold } from '../../restic/on-stop.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
+import { findLockBlocker } from './claim-locks.ts';
 import { buildRestartMove } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import { getContainersToModify } from './hooks/pod-hooks.ts';

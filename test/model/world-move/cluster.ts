@@ -48,7 +48,8 @@ export class Cluster {
     this.random = random;
     this.#createsClaims = random.chance(0.6);
     api.nowMs = () => api.version * 1000;
-    for (const name of ['old', 'new']) api.create(types.nodes, { metadata: { name, labels: { [HOSTNAME_LABEL]: name } } });
+    for (const name of ['old', 'new'])
+      api.create(types.nodes, { metadata: { name, labels: { [HOSTNAME_LABEL]: name } } });
     api.create(types.computeBackupRepositories, offsite());
     const spec = { selector: { matchLabels: { app: 'world' } }, template: { spec: POD_SPEC } };
     api.create(types.gameStatefulSets, { metadata: { ...WORLD, name: 'world' }, spec } as unknown as GameStatefulSet);
@@ -113,7 +114,9 @@ export class Cluster {
       return void api.patch(claims, claim.metadata, { kind: 'merge', body: { metadata } });
     }
     if (claim.spec?.volumeName) return;
-    const reserved = api.list(volumes).find(({ spec, status }) => status?.phase === 'Available' && spec?.claimRef?.name === name && !spec.claimRef.uid);
+    const reserved = api
+      .list(volumes)
+      .find(({ spec, status }) => status?.phase === 'Available' && spec?.claimRef?.name === name && !spec.claimRef.uid);
     if (reserved) this.#bind(claim, reserved.metadata.name);
     else this.#provision(claim, this.#fails() ? 'old' : 'new');
   }
@@ -137,7 +140,9 @@ export class Cluster {
     const isReachable = claim && !isTerminating(claim) && this.hasNode(nodeOf(api.find(volumes, { name: volume })));
     if (!lockOf(backup) || !isReachable || this.#fails()) {
       const failure = { phase: 'Failed', reason: lockOf(backup) ? 'PodLost' : 'Unlocked', message: 'It has failed' };
-      return spec.restore ? update({ phase: 'Skipped', restore: failure }) : (update(failure), this.unlock(api.get(backups, metadata)));
+      return spec.restore
+        ? update({ phase: 'Skipped', restore: failure })
+        : (update(failure), this.unlock(api.get(backups, metadata)));
     }
     const pod = api.find(pods, POD);
     if (spec.restore === undefined) {
@@ -147,7 +152,10 @@ export class Cluster {
     }
     const isDone = status?.restore !== undefined;
     saves.set(volume, isDone ? saves.get(spec.restore.backup)! : 'unverified');
-    update({ phase: 'Skipped', restore: isDone ? { phase: 'Completed', completedAt: now } : { phase: 'Restoring', startedAt: now } });
+    update({
+      phase: 'Skipped',
+      restore: isDone ? { phase: 'Completed', completedAt: now } : { phase: 'Restoring', startedAt: now },
+    });
   }
 
   /** It ignores the cordon, as after an uncordon. */
@@ -163,7 +171,9 @@ export class Cluster {
     if (isTerminating(claim) && !pod?.spec.nodeName) return;
     const { name } = volume.metadata;
     if (saves.get(name) !== this.latest)
-      this.violations.add(`a server runs on ${saves.get(name) === undefined ? 'an empty' : saves.get(name) === 'unverified' ? 'an unverified' : 'a stale'} volume`);
+      this.violations.add(
+        `a server runs on ${saves.get(name) === undefined ? 'an empty' : saves.get(name) === 'unverified' ? 'an unverified' : 'a stale'} volume`,
+      );
     api.update(pods, POD, { spec: { nodeName: nodeOf(volume) } });
     saves.set(name, ++this.latest);
   }

@@ -40,7 +40,8 @@ export class Simulation {
   async runRandomly(): Promise<string[]> {
     const { random } = this.cluster;
     for (let run = 0; run < 3; run++) {
-      const command = () => this.#command(() => (random.chance(0.06) ? 'kill' : random.chance(0.06) ? random.pick(FAULTS) : undefined));
+      const command = () =>
+        this.#command(() => (random.chance(0.06) ? 'kill' : random.chance(0.06) ? random.pick(FAULTS) : undefined));
       await Promise.all([command(), random.chance(0.2) && command()]);
       for (let ticks = random.below(6); ticks > 0; ticks--) this.cluster.tick();
     }
@@ -66,8 +67,14 @@ export class Simulation {
       for (const { metadata } of api.list(claims)) if (metadata.name !== WORLD.name) api.delete(claims, metadata);
     // `holdfast restore` replaces the world in spite of the lock.
     if (fault === 'restore' && done && node && claim && !isTerminating(claim) && cluster.worldVolume) {
-      const status = { phase: 'Skipped', restore: { phase: 'Completed', completedAt: new Date(api.nowMs()).toISOString() } };
-      const [metadata, spec] = [{ ...WORLD, name: `restore-${api.version}` }, { claim: WORLD.name, restore: { backup: 'monday' } }];
+      const status = {
+        phase: 'Skipped',
+        restore: { phase: 'Completed', completedAt: new Date(api.nowMs()).toISOString() },
+      };
+      const [metadata, spec] = [
+        { ...WORLD, name: `restore-${api.version}` },
+        { claim: WORLD.name, restore: { backup: 'monday' } },
+      ];
       if (nodeOf(cluster.worldVolume) !== 'old') return;
       api.put(backups, { metadata, spec, status } as ComputeNodeBackup);
       cluster.saves.set(cluster.oldVolume, ++cluster.latest);
@@ -81,25 +88,29 @@ export class Simulation {
     const { cluster } = this;
     const { api, random } = cluster;
     let requests = 0;
-    const client = new FakeClient(api, async <R>(request: Parameters<typeof isWrite>[0], handle: () => R): Promise<R> => {
-      if (request.plural === 'selfsubjectreviews') return { metadata: {} } as R;
-      if (++requests > MAX_REQUESTS) throw new Error('the command does not end');
-      if (isWrite(request)) this.writes += 1;
-      const fault = isWrite(request) ? chooseFault() : undefined;
-      if (fault !== undefined && fault !== 'kill') this.#inject(fault);
-      if (fault !== undefined || random.chance(0.2)) cluster.tick();
-      const result = handle();
-      if (fault === 'kill') throw new Killed();
-      if (isWrite(request) && cluster.hasFaults && random.chance(0.05)) throw apiError('timeout');
-      return result;
-    });
+    const client = new FakeClient(
+      api,
+      async <R>(request: Parameters<typeof isWrite>[0], handle: () => R): Promise<R> => {
+        if (request.plural === 'selfsubjectreviews') return { metadata: {} } as R;
+        if (++requests > MAX_REQUESTS) throw new Error('the command does not end');
+        if (isWrite(request)) this.writes += 1;
+        const fault = isWrite(request) ? chooseFault() : undefined;
+        if (fault !== undefined && fault !== 'kill') this.#inject(fault);
+        if (fault !== undefined || random.chance(0.2)) cluster.tick();
+        const result = handle();
+        if (fault === 'kill') throw new Killed();
+        if (isWrite(request) && cluster.hasFaults && random.chance(0.05)) throw apiError('timeout');
+        return result;
+      },
+    );
     try {
       const { moves, refusals } = await surveyNode(client, { node: 'old' });
       this.results.push(...refusals);
       for (const { repository, isBegun: _, ...move } of moves) {
         const options = { repository, timeoutMs: Infinity, onProgress() {}, pause: async () => cluster.tick() };
         this.results.push(await moveWorld(client, move, { ...options, plan: this.#plan }));
-        if (nodeOf(cluster.worldVolume) !== 'new') cluster.violations.add('the command reports a move that has not happened');
+        if (nodeOf(cluster.worldVolume) !== 'new')
+          cluster.violations.add('the command reports a move that has not happened');
       }
     } catch (error) {
       if (error instanceof UserFacingError) this.results.push(error.message);

@@ -1,5 +1,5 @@
 /** npm run demo: runs one of `DEMOS` on a devstack. */
-import { runWorldDemo, withBackupOperator } from './world.ts';
+
 import { parseArgs } from 'node:util';
 import { chosenKubernetesVersion } from '../binaries.ts';
 import { findDownloadedPrograms } from '../downloads/sources.mjs';
@@ -18,6 +18,7 @@ import { runRecoveryDemo } from './recovery.ts';
 import { runReleaseDemo } from './release/scenario.ts';
 import { runTrafficDemo, withShopOperator } from './traffic.ts';
 import { runVmDemo } from './vm.ts';
+import { runWorldDemo, withBackupOperator } from './world.ts';
 
 const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | game | world | vm | migration | recovery] [options]
 

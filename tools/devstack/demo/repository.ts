@@ -12,4 +12,3 @@ export async function createRepository(stack: Devstack, s3: S3Server): Promise<v
   );
   await applyAndWait(stack, 'computebackuprepository', REPOSITORY, repositoryManifest(urlOf(BUCKET_PATH)));
 }
-

@@ -1,5 +1,6 @@
 /** The world demo: a version converts a game's world, and a rollback returns the version and the world together. */
 import { join } from 'node:path';
+import { childEnvironment } from '../child-environment.ts';
 import { gameStatefulSet, podSpec } from '../games/converting-game.ts';
 import { publishCachedImages } from '../images/cached.ts';
 import { HOLDFAST } from '../images/holdfast.ts';
@@ -8,15 +9,17 @@ import { run } from '../run.ts';
 import { startS3 } from '../s3.ts';
 import type { Devstack } from '../stack.ts';
 import { waitFor } from '../wait.ts';
-import { createRepository } from './repository.ts';
 import { waitForEnter } from './dashboard.ts';
 import { type DemoOperator, runHoldfast } from './environment.ts';
-import { childEnvironment } from '../child-environment.ts';
+import { createRepository } from './repository.ts';
 
 const TARGET = 'gamestatefulset/world';
 const TIMEOUT_MS = 600_000;
 
-export function withBackupOperator(options: OperatorOptions, use: (operator: Operator) => Promise<void>): Promise<void> {
+export function withBackupOperator(
+  options: OperatorOptions,
+  use: (operator: Operator) => Promise<void>,
+): Promise<void> {
   const prepare = async ({ env }: Devstack): Promise<OperatorFlags> => {
     await publishCachedImages(env.DEVSTACK_REGISTRY, [HOLDFAST], options);
     return { controller: [`--restic-image=${HOLDFAST.name}`] };
@@ -33,7 +36,10 @@ export async function runWorldDemo({ stack, dashboard }: DemoOperator, isUnatten
   const apply = (version: number) => kubectl(['apply', '-f', '-'], JSON.stringify(gameStatefulSet(podSpec(version))));
   const showServer = async (version: number): Promise<string> => {
     const read = () => inGame('cat /dev/shm/loaded /data/built; ls /data/region').catch(() => '');
-    await waitFor(async () => (await read()).startsWith(`${version} `), { what: `version ${version}`, timeoutMs: TIMEOUT_MS });
+    await waitFor(async () => (await read()).startsWith(`${version} `), {
+      what: `version ${version}`,
+      timeoutMs: TIMEOUT_MS,
+    });
     await kubectl(['wait', TARGET, '--for=condition=Ready', `--timeout=${TIMEOUT_MS}ms`]);
     const [, state, ...contents] = (await read()).trim().split(/\s+/);
     console.log(`\nVersion ${version} runs, and has found its world ${state}: ${contents.join(' ')}`);

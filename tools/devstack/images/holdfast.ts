@@ -1,8 +1,9 @@
 /** The controller's image: Node, restic and the npm package, without a shell. The Dockerfile has the same settings. */
-import type { CachedImage } from './cached.ts';
+
 import { readVersion } from '../../../workers/version.ts';
 import { ARCHITECTURES } from './architecture.ts';
 import type { ImageDefinition } from './build.ts';
+import type { CachedImage } from './cached.ts';
 import { installPackage } from './install-package.ts';
 import { MEMORY_ENV, NODE_FLAGS } from './memory-settings.ts';
 import { addNode, NODE_LIBRARIES } from './node.ts';

@@ -1,9 +1,9 @@
 /** Serves `gameservers.agones.dev`. The API server has checked the caller's RBAC, and the allocator uses its own for the pods. */
-import { isClaimed } from '../../../../core/claims/claim.ts';
-import type { StopRequester } from '../../../../core/pods/stop-request.ts';
-import { reviewAccess } from '../../../../kubernetes/token-review.ts';
+
 import { buildDeletionPatch } from '../../../../core/admission/requests.ts';
+import { isClaimed } from '../../../../core/claims/claim.ts';
 import { GAME_SERVER_API } from '../../../../core/installation/allocator.ts';
+import type { StopRequester } from '../../../../core/pods/stop-request.ts';
 import { controllerOf } from '../../../../core/util/ownership.ts';
 import { fieldsOf, itemsOf } from '../../../../core/util/plain-json.ts';
 import { GAME_DEPLOYMENT } from '../../../../crds/api.ts';
@@ -13,6 +13,7 @@ import { isApiError } from '../../../../kubernetes/errors.ts';
 import { findObject } from '../../../../kubernetes/find-object.ts';
 import type { PatchBody } from '../../../../kubernetes/patches.ts';
 import { pods } from '../../../../kubernetes/resource-types.ts';
+import { reviewAccess } from '../../../../kubernetes/token-review.ts';
 import { type Request, type Response, readBody } from '../../../agones-protocol/http.ts';
 import { decode } from '../../../agones-protocol/json.ts';
 import type { AllocatorConfig } from '../../config.ts';
@@ -115,7 +116,10 @@ async function deleteServer(ports: GameServerPorts, ref: Ref, { request, query }
   if (controllerOf(pod)?.kind !== GAME_DEPLOYMENT.kind)
     return fail(403, 'Forbidden', `Pod ${ref.name} no longer belongs to a fleet: use kubectl delete pod`);
   const version = resourceVersion ? findVersionIn(String(resourceVersion), ref.namespace) : undefined;
-  const patch = { kind: 'merge', body: buildDeletionPatch(pod, version, await findOperator(ports, pod, request)) as PatchBody } as const;
+  const patch = {
+    kind: 'merge',
+    body: buildDeletionPatch(pod, version, await findOperator(ports, pod, request)) as PatchBody,
+  } as const;
   const retired = await ports.client.patch(pods, ref, patch, { dryRun }).catch((error: unknown) => {
     throw isApiError(error, 'notFound') ? notFound(ref) : error;
   });
@@ -126,7 +130,11 @@ async function deleteServer(ports: GameServerPorts, ref: Ref, { request, query }
  * Who cuts a match short, for the audit. A matchmaker ends all its matches this way, and differs from a person in that it may
  * not delete pods. Only the API server reaches this port, so the headers are its own.
  */
-async function findOperator({ client }: GameServerPorts, pod: Pod, request: Request): Promise<StopRequester | undefined> {
+async function findOperator(
+  { client }: GameServerPorts,
+  pod: Pod,
+  request: Request,
+): Promise<StopRequester | undefined> {
   const valuesOf = (header: string): string[] =>
     request.rawHeaders.filter((_, index, all) => index % 2 === 1 && all[index - 1]?.toLowerCase() === header);
   const [user] = valuesOf('x-remote-user');

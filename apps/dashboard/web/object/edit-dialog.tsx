@@ -46,7 +46,9 @@ export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDial
         {result === undefined && <Loading />}
         {result && (preview ? <Preview preview={preview} /> : <Notice tone="failed" text={result.message} />)}
       </div>
-      {(verb === 'rollback' || body.target.kind !== 'Deployment' || body.pod !== undefined) && preview && <ReasonField input={reason} />}
+      {(verb === 'rollback' || body.target.kind !== 'Deployment' || body.pod !== undefined) && preview && (
+        <ReasonField input={reason} />
+      )}
     </Dialog>
   );
 }
