@@ -6,6 +6,7 @@
 import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { listWorlds, worldKey } from '../core/pods/worlds.ts';
 import { controllerOf, hasController } from '../core/util/ownership.ts';
+import type { AuditRecord } from '../crds/audit-record.ts';
 import type { ComputeNodeBackup } from '../crds/compute/compute-node-backup.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
@@ -25,7 +26,6 @@ import type { AgonesSdk } from './pods/agones-sdk.ts';
 import type { EndedPods } from './pods/ended-pods.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
-import type { StoreRecord } from './records/store.ts';
 import type { RolloutKey } from './rollout/types.ts';
 import type { Endpoints } from './workload/endpoints.ts';
 import type { WorkloadKey } from './workload/types.ts';
@@ -113,6 +113,12 @@ export interface MoveMetrics {
   /** Records one planner run. `succeeded` is false if the planner threw, which indicates a bug. */
   planMade(workload: WorkloadKey, durationMs: number, succeeded: boolean): void;
 }
+
+/** Replaces the record of that name, unless `isFallback`. @throws ApiError if another attempt may work. */
+export type StoreRecord = (
+  record: AuditRecord,
+  options?: { isFallback?: boolean; signal?: AbortSignal },
+) => Promise<void>;
 
 export interface Ports {
   client: KubernetesClient;

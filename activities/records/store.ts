@@ -1,15 +1,8 @@
 import { formatErrorLine } from '../../core/errors.ts';
-import type { AuditRecord } from '../../crds/audit-record.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { ensure } from '../../kubernetes/idempotent-writes.ts';
 import { auditRecords } from '../../kubernetes/resource-types.ts';
-import type { Ports } from '../ports.ts';
-
-/** Replaces the record of that name, unless `isFallback`. @throws ApiError if another attempt may work. */
-export type StoreRecord = (
-  record: AuditRecord,
-  options?: { isFallback?: boolean; signal?: AbortSignal },
-) => Promise<void>;
+import type { Ports, StoreRecord } from '../ports.ts';
 
 /** In Holdfast's own namespace, no team can forge a record or delete it, and it outlasts the team's namespace. */
 export const createRecordStore =

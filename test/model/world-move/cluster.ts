@@ -140,15 +140,16 @@ export class Cluster {
     const isReachable = claim && !isTerminating(claim) && this.hasNode(nodeOf(api.find(volumes, { name: volume })));
     if (!lockOf(backup) || !isReachable || this.#fails()) {
       const failure = { phase: 'Failed', reason: lockOf(backup) ? 'PodLost' : 'Unlocked', message: 'It has failed' };
-      return spec.restore
-        ? update({ phase: 'Skipped', restore: failure })
-        : (update(failure), this.unlock(api.get(backups, metadata)));
+      update(spec.restore ? { phase: 'Skipped', restore: failure } : failure);
+      if (!spec.restore) this.unlock(api.get(backups, metadata));
+      return;
     }
     const pod = api.find(pods, POD);
     if (spec.restore === undefined) {
       if (pod) return void api.remove(pods, pod);
       saves.set(metadata.name, saves.get(volume)!);
-      return update({ phase: 'Completed', startedAt: now, completedAt: now });
+      update({ phase: 'Completed', startedAt: now, completedAt: now });
+      return;
     }
     const isDone = status?.restore !== undefined;
     saves.set(volume, isDone ? saves.get(spec.restore.backup)! : 'unverified');
