@@ -1,6 +1,7 @@
 /** Stores the record of a planned move that stops a server. */
 
 import { findEditors } from '../../core/audit/editors.ts';
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { findDeletionCause } from '../../core/game-stop/occasion.ts';
 import type { Count } from '../../core/game-stop/types.ts';
@@ -57,8 +58,6 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const isScaleIn =
     move.act === 'delete' && findDeletionCause(pod, workload, move.cause ? 'Update' : 'ScaleIn') === 'ScaleIn';
   const target = 'revision' in move ? move.revision : input.allowance?.revision;
-  // After an abort, the pod does not go where the last edit has pointed.
-  if (!isScaleIn && target !== workload.status?.updateRevision) return { cause: 'Update', reason: move.reason };
   const [before, after] = [revisionOf(pod), target].map(
     (name) => input.revisions.find((each) => each.name === name)?.template,
   );
@@ -67,6 +66,10 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const restarts = isRestart ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]) : [];
   const [restarter] = restarts.flatMap((key) => findRequester(workload, to?.[key] ?? '') ?? []);
   if (restarter !== undefined) return restarter;
+  // After an abort, the pod does not go where the last edit has pointed. The status can be behind a rollout's first stop.
+  const isOfSpec =
+    target === workload.status?.updateRevision || (after && equalGameTemplates(after, revisionTemplateOf(workload)));
+  if (!isScaleIn && !isOfSpec) return { cause: 'Update', reason: move.reason };
   const live = await liveWorkloads.getOrInsertComputed(workload, () =>
     ports.client.get(workloadTypeOf(workload.kind), workload.metadata).catch(() => undefined),
   );
