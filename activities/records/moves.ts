@@ -5,6 +5,7 @@ import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { findDeletionCause } from '../../core/game-stop/occasion.ts';
 import type { Count } from '../../core/game-stop/types.ts';
+import { hasLoader } from '../../core/pods/hot-patch/loader-status.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { findRequester } from '../../core/pods/stop-request.ts';
@@ -22,16 +23,19 @@ import { workloadTypeOf } from '../workload/kinds.ts';
 /** The caches drop `managedFields`. One read serves all moves that see the same workload. */
 const liveWorkloads = new WeakMap<GameWorkload, Promise<GameWorkload | undefined>>();
 
-/** With neither a count nor a hook, the patch spares the game. */
-const stopsGame = (move: StoppingMove): boolean =>
-  move.act === 'delete' ||
-  ((move.act === 'close-gate' ? move.thenPatch : !move.isHot) && (move.permit !== 'none' || move.hook !== undefined));
+function stopsGame(move: StoppingMove, pod: Pod, { spec }: GameWorkload): boolean {
+  if (move.act === 'delete') return true;
+  // Without the loader, the kubelet restarts the container of a hot patch.
+  const restarts = move.act === 'close-gate' ? move.thenPatch : !move.isHot || !(move.isReload || hasLoader(pod));
+  // A patch that needs no count spares the containers of `players.containers`.
+  return restarts && (move.permit !== 'none' || spec.players === undefined);
+}
 
 /** Returns false if the move must wait, because the API server has not taken its record. */
 export async function recordMove(move: StoppingMove, context: CheckContext, count?: Count): Promise<boolean> {
   const { ports, namespace, observed } = context;
   const pod = ports.stores.pods.in(namespace).getByUid(move.uid);
-  if (ports.storeRecord === undefined || pod === undefined || !stopsGame(move)) return true;
+  if (ports.storeRecord === undefined || pod === undefined || !stopsGame(move, pod, observed.workload)) return true;
   const server = {
     pod,
     workload: observed.workload,

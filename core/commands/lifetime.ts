@@ -46,7 +46,7 @@ export const oldestFirst = (commands: readonly Command[]): Command[] =>
       createdAtMs(a) - createdAtMs(b) || Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion),
   );
 
-const mayHaveActed = ({ status }: Command): boolean =>
+export const mayHaveActed = ({ status }: Command): boolean =>
   status?.phase === 'Applied' || status?.reason === OUTCOME_UNKNOWN;
 
 const listFinished = (commands: readonly Command[]): Command[] => oldestFirst(commands.filter(isFinished));

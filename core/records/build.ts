@@ -8,7 +8,7 @@ import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
 import { findRestartRequester, isRestartRequested } from '../admission/requests.ts';
-import { claimExpiresAtMs, fleetOf, isClaimed } from '../claims/claim.ts';
+import { claimExpiresAtMs, fleetOf, isClaimed, isClaimedForMatch } from '../claims/claim.ts';
 import { hasOpenClaim } from '../claims/end.ts';
 import { asksBeforeStop } from '../game-stop/decide.ts';
 import { findStopHookType } from '../game-stop/hook.ts';
@@ -78,7 +78,8 @@ export function buildStopRecord(server: StoppedServer, reasons: Reasons): AuditR
     images: hashImages(pod),
     ...reasons,
     players: typeof count === 'number' ? count : permit === 'stopped' ? 0 : undefined,
-    isClaimed: isClaimed(pod) || reasons.cause === 'GameServerDeletion' || undefined,
+    isClaimed:
+      (count === 0 ? isClaimedForMatch(pod) : isClaimed(pod)) || reasons.cause === 'GameServerDeletion' || undefined,
     isForced: (permit !== undefined && mayCutOffPlayers(permit)) || (!reasons.isInPlace && isRemovalAllowed(pod)),
     hook,
   };
@@ -97,8 +98,16 @@ export function buildUnpermittedRecord(server: StoppedServer, after: Pod): Audit
       : requester?.force
         ? requester
         : { cause: 'Deletion' };
-  const hook = findStopHookType(server.workload, 'eviction') && 'unawaited';
   const nowMs = (isTerminating(after) && deletionRequestedAtMs(after)) || server.nowMs;
-  const record = buildStopRecord({ ...server, hook, nowMs }, reasons);
+  // The count is that of the last poll, and somebody may have joined since.
+  return buildUnawaitedRecord({ ...server, count: server.count || undefined, nowMs }, reasons);
+}
+
+/** For a removal that has waited for neither the players nor the hook. */
+export function buildUnawaitedRecord(server: StoppedServer, reasons: Reasons): AuditRecord {
+  const record = buildStopRecord(
+    { ...server, hook: findStopHookType(server.workload, 'eviction') && 'unawaited' },
+    reasons,
+  );
   return { ...record, spec: { ...record.spec, stop: { ...record.spec.stop!, isForced: true } } };
 }

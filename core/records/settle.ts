@@ -2,6 +2,7 @@
 import type { AuditRecord, StopRecord } from '../../crds/audit-record.ts';
 import type { Command } from '../../crds/command.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { mayHaveActed } from '../commands/lifetime.ts';
 import { terminationGraceSecondsOf } from '../pods/containers.ts';
 import type { GameEnd } from '../pods/game-end.ts';
 import { isPatchPending } from '../pods/in-place/state.ts';
@@ -56,12 +57,14 @@ export const explains = (stored: StopRecord, seen: StopRecord): boolean =>
   stored.images !== undefined && Date.parse(seen.time) <= Date.parse(stored.time) + PERMIT_MS;
 
 /** The controller writes a Command's target only once the admission policy has checked its user. */
-export function provesRequester({ spec, status }: Command, record: AuditRecord['spec']): boolean {
+export function provesRequester(command: Command, record: AuditRecord['spec']): boolean {
+  const { spec, status } = command;
   const { stop } = record;
-  const isForServer = spec.pod === undefined ? spec.target.name === record.name : spec.pod === record.pod;
+  const isForOwner = spec.target.kind === record.kind && spec.target.name === record.name;
+  const isForServer = spec.pod === undefined ? isForOwner : spec.pod === record.pod;
   return (
     status?.targetUid !== undefined &&
-    status.phase !== 'Rejected' &&
+    mayHaveActed(command) &&
     spec.verb === 'restart' &&
     isForServer &&
     (spec.force || undefined) === stop?.force &&

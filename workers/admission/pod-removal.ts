@@ -39,7 +39,7 @@ import {
   readTarget,
   type Target,
 } from './plugin.ts';
-import { type AllowedRemoval, recordRemoval } from './record.ts';
+import { type AllowedRemoval, recordAfterCap, recordRemoval } from './record.ts';
 import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
 import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
@@ -121,7 +121,11 @@ export async function reviewRemoval(
   if (key === undefined && guard === undefined) return free;
   const drained = isDrain && guard === own ? node : undefined;
   const deadline = isDrain ? await readDrainDeadline(ports, node, { isDryRun, signal }) : undefined;
-  if (deadline?.hasPassed) return { ...passAfterCap(removal, pod, own && node), drained };
+  const request = kind === 'stored' ? undefined : { isEviction: kind === 'eviction', user: removal.user };
+  if (deadline?.hasPassed) {
+    if (!isDryRun) await recordAfterCap(ports, { pod, guard, request }, signal);
+    return { ...passAfterCap(removal, pod, own && node), drained };
+  }
 
   const workload = key && (await findObject(client, workloadTypeOf(key.kind), key, { signal }));
   const owner = guard && (await readNativeOwner(client, pod, signal));
@@ -147,7 +151,6 @@ export async function reviewRemoval(
   const cause = stored === undefined || isByOwner ? removal.cause : REQUEST_CAUSES[stored];
   const mayQuery = requester !== undefined || guard === undefined || isQueried(guard, []);
   const review = { isDryRun, isEviction: kind === 'eviction', cause, requester, mayQuery, signal } as const;
-  const request = kind === 'stored' ? undefined : { isEviction: review.isEviction, user: removal.user };
   const allowed: AllowedRemoval = { stop, request, stored, owner: isByOwner ? owner : undefined };
   const onPermit: Review['onPermit'] = ({ permit, hook }, count) => Object.assign(allowed, { permit, hook, count });
   // A router in which nothing runs carries nobody.

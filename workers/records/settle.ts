@@ -1,4 +1,7 @@
 import type { Ports } from '../../activities/ports.ts';
+import { getCachedController } from '../../activities/workload/kinds.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { isFinished } from '../../core/commands/lifetime.ts';
 import { type GameEnd, judgeEnd } from '../../core/pods/game-end.ts';
 import { conditionOf, isActive, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
@@ -8,6 +11,7 @@ import type { AuditRecord } from '../../crds/audit-record.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { remove } from '../../kubernetes/idempotent-writes.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
 import { auditRecords, commands, pods } from '../../kubernetes/resource-types.ts';
 import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts';
 import { findWorkload, getServer, type ServerPorts } from '../players/servers.ts';
@@ -47,6 +51,8 @@ const isWhole = (pod: Pod | undefined): pod is Pod => Boolean(pod?.spec.containe
 export class RecordSettler {
   readonly #ports: SettlePorts;
   readonly #memories = new Map<string, Memory>();
+  /** By the UID of the pod. A deleted workload can leave the cache before its pods begin to stop. */
+  readonly #owners = new Map<string, WorkloadOrGuard>();
 
   constructor(ports: SettlePorts) {
     this.#ports = ports;
@@ -57,7 +63,8 @@ export class RecordSettler {
     const { object: pod, kind } = change;
     const { uid = '' } = pod.metadata;
     if (!isWhole(pod)) return false;
-    const record = (kind === 'deleted' || isStopped(pod)) && this.#buildFallback(change);
+    const owner = this.#noteOwner(change);
+    const record = (kind === 'deleted' || isStopped(pod)) && this.#buildFallback(change, owner);
     if (!record && !this.#memories.has(uid) && this.#list(uid).every(isComplete)) return false;
     const memory = this.#memories.getOrInsert(uid, { ends: [] });
     const end = judgeEnd(pod);
@@ -66,7 +73,16 @@ export class RecordSettler {
     return true;
   }
 
-  #buildFallback(change: StoreChange<Pod>): AuditRecord | undefined {
+  #noteOwner({ object: pod, kind }: StoreChange<Pod>): WorkloadOrGuard | undefined {
+    const { uid = '' } = pod.metadata;
+    const owner = getCachedController(this.#ports.stores, pod) ?? this.#owners.get(uid);
+    const isOwn = owner !== undefined && isControlledBy(pod, owner.metadata);
+    if (isOwn && kind !== 'deleted') this.#owners.set(uid, owner);
+    else this.#owners.delete(uid);
+    return isOwn ? owner : undefined;
+  }
+
+  #buildFallback(change: StoreChange<Pod>, owner: WorkloadOrGuard | undefined): AuditRecord | undefined {
     const ports = this.#ports;
     const after = change.object;
     const unstopped = change.kind === 'added' && {
@@ -74,7 +90,7 @@ export class RecordSettler {
       metadata: { ...after.metadata, deletionTimestamp: undefined },
     };
     const pod = change.kind === 'modified' ? change.previous : unstopped || after;
-    const workload = findWorkload(ports, pod);
+    const workload = findWorkload(ports, pod) ?? owner;
     const server = workload && { pod, workload, nowMs: ports.nowMs() };
     return server && isRecorded(server)
       ? buildUnpermittedRecord({ ...server, count: ports.playersOf(pod) }, after)
@@ -130,14 +146,17 @@ export class RecordSettler {
 
   /** Returns false while the stop's Command is still to be checked. */
   async #complete(record: AuditRecord, signal: AbortSignal): Promise<boolean> {
-    const { client, storeRecord } = this.#ports;
-    const { spec } = record;
+    const { client } = this.#ports;
+    const { metadata, spec } = record;
     const stop = spec.stop!;
     const ref = stop.command && { namespace: spec.namespace, name: stop.command };
     const command = ref && (await findObject(client, commands, ref, { signal }));
     if (command && !isFinished(command)) return false;
     const isVerified = stop.user === undefined ? undefined : Boolean(command && provesRequester(command, spec));
-    await storeRecord({ ...record, spec: { ...spec, stop: { ...stop, isVerified } } }, { signal });
+    // The cache may lack a later attempt of this stop, which has replaced the record.
+    const { uid, resourceVersion } = metadata;
+    const patch = mergePatch({ uid, resourceVersion }, { spec: { stop: { ...stop, isVerified } } });
+    await client.patch(auditRecords, metadata, patch, { signal });
     return true;
   }
 }

@@ -169,6 +169,7 @@ export class Holdfast {
       kind: 'Lease',
       metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } },
     });
+    world.records?.step(isDown ? undefined : { stores: this.#ports.stores as never, playersOf: this.leader.playersOf });
     if (isDown) {
       this.#endedPods?.stop();
       this.#endedPods = undefined;

@@ -30,6 +30,8 @@ export class Leader {
     this.#poller = undefined;
   }
 
+  readonly playersOf = (pod: Pod): number | undefined => this.#poller?.records.playersOf(pod);
+
   /** Labels and offers lag. */
   async step(node: Node): Promise<void> {
     const { api, random } = this.#world;

@@ -50,6 +50,9 @@ export function createPorts(world: World, host: Host) {
     nowMs: () => api.nowMs,
     monotonicMs: () => 0,
     newSeed: () => String(random.next()),
+    get storeRecord() {
+      return world.records?.store;
+    },
     queryPlayers,
     players: { query: queryPlayers },
   };

@@ -33,6 +33,8 @@ import { Judge } from './judge.ts';
 import { hasOneServer } from './manifests.ts';
 import { checkRefusal } from './promises.ts';
 import { forgetFinishedRestarts } from './readiness.ts';
+import { RecordKeeper } from './records/keeper.ts';
+import { watchWorkload } from './records/witnesses.ts';
 import { allocate, hasSdk, retire } from './sdk.ts';
 import { VolumeEvents } from './volume-events.ts';
 import { World } from './world.ts';
@@ -42,6 +44,7 @@ const MAX_QUIET_STEPS = 200;
 
 export class Run {
   readonly world: World;
+  onStep = async (): Promise<unknown> => undefined;
   readonly #holdfast: Holdfast;
   readonly #judge: Judge;
   readonly #events?: VolumeEvents;
@@ -50,12 +53,13 @@ export class Run {
 
   readonly #requested = new Set<string | undefined>();
 
-  constructor(seed: number, scope: Scope, { hasOtherTeam = false } = {}) {
+  constructor(seed: number, scope: Scope, { hasOtherTeam = false, hasRecords = false } = {}) {
     const random = new Random(seed);
     this.world = new World(drawFor(seed, random, scope), random, seed);
     this.#holdfast = new Holdfast(this.world);
     this.#judge = new Judge(this.world, this.#holdfast);
     if (hasOtherTeam) this.#holdfast.surroundings.addOtherTeam();
+    if (hasRecords) this.world.records = new RecordKeeper(this.world, watchWorkload(this.world, this.#holdfast));
     if (this.world.draw.volume) this.#events = new VolumeEvents(this.world, this.#holdfast);
     this.#holdfast.removals.onAdmitted = (name) => {
       const pod = this.world.api.objects.get(name) as Pod;
@@ -192,6 +196,7 @@ export class Run {
     const { api, random } = this.world;
     this.world.tick();
     await this.#holdfast.step();
+    await this.onStep();
     for (const pod of api.pods) {
       forgetFinishedRestarts(this.world, pod);
       this.#judge.report(findStrayContent(this.world, pod), pod);

@@ -17,6 +17,7 @@ import { actualStatusOf, hasEnded, isUp, type NodePod } from './containers.ts';
 import type { Draw, Fault } from './draw.ts';
 import { filterUnderWay, type HookStep } from './hook-steps.ts';
 import { pathOf, QUERY_PORT } from './manifests.ts';
+import type { RecordKeeper } from './records/keeper.ts';
 import { ServiceProxy } from './service-proxy.ts';
 import { Volumes } from './volumes.ts';
 import { ALLOWANCES } from './webhooks.ts';
@@ -122,6 +123,8 @@ export class World {
   drain: { askedAtMs?: number; checkedAtMs?: number } = {};
   /** The resource of the last request, if that was a read and was lost. */
   lostRead?: string;
+  /** Only the runs of records/ have one, so that the others stay as they are. */
+  records?: RecordKeeper;
   readonly #servers = new Map<string | undefined, Server>();
 
   constructor(draw: Draw, random: Random, seed = 0) {

@@ -52,6 +52,8 @@ export class Cluster {
   readonly requested = new Set<string | undefined>();
   /** The pod that a request of somebody else is deleting. */
   removing?: string;
+  /** No webhook has seen that request. */
+  isUnreviewed = false;
   /** The request that the admission server has, and may carry out by itself with a longer grace period. */
   reviewing?: { name: string; by: Removal['by'] };
   #steps = 0;
@@ -250,7 +252,9 @@ export class Cluster {
     this.promises.router.checkRemoval({ pod: router.pod, by: 'drain', response, isReviewed }, started);
     if (!response.allowed) return;
     for (const pod of pods) world.serverOf(pod).players = [];
+    [this.removing, this.isUnreviewed] = [router.pod.metadata.name, !isReviewed];
     router.replacePod();
+    this.removing = undefined;
   }
 
   /** Taint eviction asks once, and the garbage collector so rarely that only the pods without a guard may depend on it. */
@@ -308,7 +312,7 @@ export class Cluster {
     if (isHeld) response = { allowed: false, message: 'the budget allows no disruption' };
     world.log(`the ${user ?? by} removes ${metadata.name}: ${JSON.stringify(response)}`);
     this.promises.checkRemoval({ pod, by, response, isReviewed });
-    this.removing = metadata.name;
+    [this.removing, this.isUnreviewed] = [metadata.name, !isReviewed];
     if (response.allowed) world.api.server.delete(podType, metadata);
     this.removing = undefined;
     return response;

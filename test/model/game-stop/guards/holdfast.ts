@@ -70,6 +70,7 @@ export class Holdfast {
   readonly #openWatches = new Set<() => void>();
   readonly #ports;
   #stops: (() => void)[] = [];
+  #poller?: PlayerPoller;
 
   constructor(world: World) {
     const { api, draw } = world;
@@ -112,6 +113,9 @@ export class Holdfast {
       guardStores: { guards: this.#guards.store, pods: labeled },
       log: { warn: (fields: object, message: string) => this.onFailure(`${message}: ${JSON.stringify(fields)}`) },
       recorder: { record: (event: EventNote) => this.onEvent(event) },
+      get storeRecord() {
+        return world.records?.store;
+      },
       nowMs: () => api.nowMs,
       maxDrainMs: draw.maxDrainSeconds && draw.maxDrainSeconds * 1000,
       queryPlayers: this.#ask(false, this.lastChecks.leader),
@@ -127,6 +131,9 @@ export class Holdfast {
     const isDown = world.has('controllerOutage');
     if (isDown) this.stop();
     else if (this.#stops.length === 0) this.#lead();
+    const { stores, guardStores } = this.#ports;
+    const playersOf = (pod: Pod) => this.#poller?.records.playersOf(pod);
+    world.records?.step(isDown ? undefined : { stores: stores as never, guardStores, playersOf });
     for (const { metadata } of api.list<HookRun>('HookRun')) {
       const run = api.objects.get(metadata.name) as HookRun | undefined;
       const pod = api.pods.find((each) => each.metadata.uid === metadata.labels?.[POD_UID_LABEL]);
@@ -156,6 +163,7 @@ export class Holdfast {
 
   #lead(): void {
     const poller = new PlayerPoller({ ...this.#ports, queryPlayers: this.#ask(true) } as unknown as PollerPorts);
+    this.#poller = poller;
     const reach = new WebhookReach({ ...this.#ports, client: this.webhooks.client, ownNamespace: 'holdfast' } as never);
     const ports = {
       ...this.#ports,
