@@ -45,7 +45,9 @@ export async function recordMove(move: StoppingMove, context: CheckContext, coun
     nowMs: ports.nowMs(),
   };
   if (!isRecorded(server)) return true;
-  const reasons = { ...(await explain(move, pod, context)), isInPlace: move.act !== 'delete' || undefined };
+  const reasons: Reasons = { ...(await explain(move, pod, context)), isInPlace: move.act !== 'delete' || undefined };
+  // An earlier step has relabeled the pod, so its label is not the revision that stops.
+  if (move.act !== 'delete' && move.revision === revisionOf(pod)) reasons.revision = undefined;
   return await ports.storeRecord(buildStopRecord(server, reasons)).then(
     () => true,
     (error: unknown) => {
@@ -66,8 +68,9 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
     (name) => input.revisions.find((each) => each.name === name)?.template,
   );
   const [from, to] = [before?.metadata?.annotations, after?.metadata?.annotations];
-  const isRestart = !isScaleIn && before && after && equalGameTemplates(versionOf(before), versionOf(after));
-  const restarts = isRestart ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]) : [];
+  const isSameVersion = !isScaleIn && before && after && equalGameTemplates(versionOf(before), versionOf(after));
+  // None for the later step of an update, whose pod already has the target's label.
+  const restarts = isSameVersion ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]) : [];
   const [restarter] = restarts.flatMap((key) => findRequester(workload, to?.[key] ?? '') ?? []);
   if (restarter !== undefined) return restarter;
   // After an abort, the pod does not go where the last edit has pointed. The status can be behind a rollout's first stop.
@@ -84,7 +87,7 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const cause = readChangeCause(workload);
   const isNewCause = !isScaleIn && cause !== (old && readChangeCause(old));
   return {
-    cause: isScaleIn ? 'ScaleIn' : isRestart ? 'Restart' : 'Update',
+    cause: isScaleIn ? 'ScaleIn' : restarts.length > 0 ? 'Restart' : 'Update',
     fieldManagers: live && findEditors(live, paths).slice(0, 1),
     reason: (isNewCause && cause) || move.reason,
   };

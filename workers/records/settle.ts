@@ -1,13 +1,13 @@
 import type { Ports } from '../../activities/ports.ts';
 import { getCachedController } from '../../activities/workload/kinds.ts';
-import { isControlledBy } from '../../core/util/ownership.ts';
-import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { isFinished } from '../../core/commands/lifetime.ts';
 import { type GameEnd, judgeEnd } from '../../core/pods/game-end.ts';
 import { conditionOf, isActive, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { buildUnpermittedRecord, isRecorded } from '../../core/records/build.ts';
 import { explains, mayBeCalledOff, PERMIT_MS, provesRequester, settleStop } from '../../core/records/settle.ts';
+import { isControlledBy } from '../../core/util/ownership.ts';
 import type { AuditRecord } from '../../crds/audit-record.ts';
+import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { remove } from '../../kubernetes/idempotent-writes.ts';

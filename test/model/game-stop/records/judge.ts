@@ -59,7 +59,9 @@ export class RecordJudge {
   /** The next leader cannot tell that the pod of a deleted workload was protected. */
   #isOwnerGone({ pod }: TrueStop): boolean {
     const [owner] = pod.metadata.ownerReferences ?? [];
-    return owner?.kind.startsWith('Game') === true && this.#world.api.objects.get(owner.name)?.metadata.uid !== owner.uid;
+    return (
+      owner?.kind.startsWith('Game') === true && this.#world.api.objects.get(owner.name)?.metadata.uid !== owner.uid
+    );
   }
 
   #checkStop(stop: TrueStop, [record, second]: StopRecord[]): string[] {

@@ -72,7 +72,8 @@ export class Stops {
   /** Call when a stop of this pod has just been decided. */
   noteDecision(podUid: string | undefined): void {
     const { api } = this.#world;
-    if (api.pods.some((pod) => pod.metadata.uid === podUid && this.#hasSaved(pod))) this.#savedAtMs.set(podUid, api.nowMs);
+    if (api.pods.some((pod) => pod.metadata.uid === podUid && this.#hasSaved(pod)))
+      this.#savedAtMs.set(podUid, api.nowMs);
   }
 
   #hasSaved(pod: Pod): boolean {
@@ -116,7 +117,8 @@ export class Stops {
         (origin === 'review' && (isAnnotated(pod) || isCapped(drain.checkedAtMs))) ||
         (hasCountedPlayer && answeredAtMs === api.nowMs),
       hasSaved: this.#hasSaved(pod) || this.#savedAtMs.get(pod.metadata.uid) === api.nowMs,
-      isRelayGone: draw.kind === 'fleet' && draw.ports === 'relay' && actualStatusOf(pod, 'side')?.state?.terminated !== undefined,
+      isRelayGone:
+        draw.kind === 'fleet' && draw.ports === 'relay' && actualStatusOf(pod, 'side')?.state?.terminated !== undefined,
       term: this.#term,
       readExitCode: () => (process ? process.save : exit)?.exitCode,
       mayBeUnstored:
