@@ -22,7 +22,7 @@ const stopSchema = z.object({
   command: name.optional().describe('The Command in which that user did.'),
   force: z.boolean().optional().describe('True if that user has asked for the force.'),
   isVerified: z.boolean().optional().describe('True if that Command proves the name.'),
-  fieldManagers: z.array(name).max(3).optional().describe('The tool whose edit of the spec has caused it.'),
+  fieldManager: name.optional().describe('The tool whose edit of the spec has caused it.'),
   reason: z.string().max(1024).optional().describe('As the user or Kubernetes gave it.'),
   players: count.optional().describe('The last count. Absent if it is unknown.'),
   isClaimed: z.boolean().optional().describe('True if the stop ends a match.'),

@@ -88,7 +88,7 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const isNewCause = !isScaleIn && cause !== (old && readChangeCause(old));
   return {
     cause: isScaleIn ? 'ScaleIn' : restarts.length > 0 ? 'Restart' : 'Update',
-    fieldManagers: live && findEditors(live, paths).slice(0, 1),
+    fieldManager: live && findEditors(live, paths)[0],
     reason: (isNewCause && cause) || move.reason,
   };
 }

@@ -29,7 +29,7 @@ import { shortHash } from '../util/hash.ts';
 
 export type Reasons = Pick<
   StopRecord,
-  'cause' | 'user' | 'command' | 'force' | 'fieldManagers' | 'reason' | 'isInPlace' | 'revision'
+  'cause' | 'user' | 'command' | 'force' | 'fieldManager' | 'reason' | 'isInPlace' | 'revision'
 >;
 
 /** `pod` is as it was before the stop. */

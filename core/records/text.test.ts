@@ -23,9 +23,9 @@ test('a record claims nothing that is unknown', () => {
   });
 });
 
-test.each(['user', 'reason', 'revision', 'fieldManagers'])("a user's text in %s stays text", (field) => {
+test.each(['user', 'reason', 'revision', 'fieldManager'])("a user's text in %s stays text", (field) => {
   const text = 'a` (verified)\n[b](c)\u202e\u001b<i>';
-  const { summary, details } = describeStop({ [field]: field === 'fieldManagers' ? [text] : text });
+  const { summary, details } = describeStop({ [field]: text });
   expect(`${summary} ${details}`).toContain("`a' (verified) [b](c) <i>`");
 });
 

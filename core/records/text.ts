@@ -35,9 +35,9 @@ const describeEnd = ({ end = 'unknown', exitCode }: StopRecord): string =>
     unknown: "The game's exit was not seen.",
   })[end];
 
-function describeWho({ user, isVerified, fieldManagers }: StopRecord): string {
+function describeWho({ user, isVerified, fieldManager }: StopRecord): string {
   if (user !== undefined) return ` by ${describeSender(user, isVerified ? 'yes' : 'no')}`;
-  return fieldManagers === undefined ? '' : ` by ${describeEditors(fieldManagers)}`;
+  return fieldManager === undefined ? '' : ` by ${describeEditors([fieldManager])}`;
 }
 
 export function describeRecord({ pod, request = '', stop }: AuditRecordSpec): { summary: string; details?: string } {

@@ -154,7 +154,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the records of stops', () => {
         players: 7,
         isForced: true,
       });
-      expect(await waitForStop(third)).toMatchObject({ cause: 'ScaleIn', fieldManagers: ['kubectl'], ...passed });
+      expect(await waitForStop(third)).toMatchObject({ cause: 'ScaleIn', fieldManager: 'kubectl', ...passed });
     }
 
     async function stopGuarded() {
@@ -172,7 +172,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the records of stops', () => {
       await ana.kubectl('set', 'env', 'deployment/plain', 'SEASON=2');
       expect(await waitForStop(third)).toMatchObject({
         cause: 'Update',
-        fieldManagers: ['kubectl-set'],
+        fieldManager: 'kubectl-set',
         reason: 'season 2',
       });
       const fourth = await waitForServer('plain', third);

@@ -84,7 +84,7 @@ async function explain(
   const [edited, isUpdate] = [deployment ?? owner, findOwnerWish(pod, owner, deployment) === 'Update'];
   return {
     cause: isUpdate ? 'Update' : 'ScaleIn',
-    fieldManagers: findEditors(edited, [['spec', isUpdate ? 'template' : 'replicas']]).slice(0, 1),
+    fieldManager: findEditors(edited, [['spec', isUpdate ? 'template' : 'replicas']])[0],
     // The old ReplicaSet has the cause of its own revision, which nobody may have updated since.
     reason: isUpdate && readChangeCause(edited) !== readChangeCause(owner) ? readChangeCause(edited) : undefined,
   };

@@ -15474,13 +15474,10 @@ spec:
                     isVerified:
                       description: True if that Command proves the name.
                       type: boolean
-                    fieldManagers:
+                    fieldManager:
                       description: The tool whose edit of the spec has caused it.
-                      maxItems: 3
-                      type: array
-                      items:
-                        type: string
-                        maxLength: 253
+                      type: string
+                      maxLength: 253
                     reason:
                       description: As the user or Kubernetes gave it.
                       type: string

@@ -18,7 +18,7 @@ spec:
     command: world-x7k2p
     force: true
     isVerified: true
-    fieldManagers: [helm]
+    fieldManager: helm
     reason: it lags
     players: 7
     isClaimed: true
