@@ -70,7 +70,9 @@ async function explain(move: StoppingMove, pod: Pod, { ports, observed }: CheckC
   const [from, to] = [before?.metadata?.annotations, after?.metadata?.annotations];
   const isSameVersion = !isScaleIn && before && after && equalGameTemplates(versionOf(before), versionOf(after));
   // None for the later step of an update, whose pod already has the target's label.
-  const restarts = isSameVersion ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key]) : [];
+  const restarts = isSameVersion
+    ? [RESTARTED_AT, RESTARTED_IN_PLACE_AT].filter((key) => to?.[key] !== from?.[key])
+    : [];
   const [restarter] = restarts.flatMap((key) => findRequester(workload, to?.[key] ?? '') ?? []);
   if (restarter !== undefined) return restarter;
   // After an abort, the pod does not go where the last edit has pointed. The status can be behind a rollout's first stop.

@@ -1,6 +1,7 @@
 /** The product's records of stops, wired to the world. Its loops run on the test's clock. */
 import { vi } from 'vitest';
-import { createRecordStore, type StoreRecord } from '../../../../activities/records/store.ts';
+import type { StoreRecord } from '../../../../activities/ports.ts';
+import { createRecordStore } from '../../../../activities/records/store.ts';
 import type { AuditRecord } from '../../../../crds/audit-record.ts';
 import type { KubernetesObject } from '../../../../crds/kubernetes.ts';
 import { auditRecords } from '../../../../kubernetes/resource-types.ts';
