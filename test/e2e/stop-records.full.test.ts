@@ -168,11 +168,14 @@ describeWith(REAL_NODE_PREREQUISITES, 'the records of stops', () => {
       await mod.holdfast('restart', 'playerguard/plain', '--reason=nightly');
       expect(await waitForStop(second)).toMatchObject(verified('mod', 'nightly'));
       const third = await waitForServer('plain', second);
-      await ana.kubectl('annotate', 'deployment/plain', 'kubernetes.io/change-cause=season 2');
-      await ana.kubectl('set', 'env', 'deployment/plain', 'SEASON=2');
+      const next = workload('apps/v1', 'Deployment', 'plain', {}, { hostname: 'season-2' });
+      await ana.apply({
+        ...next,
+        metadata: { name: 'plain', annotations: { 'kubernetes.io/change-cause': 'season 2' } },
+      });
       expect(await waitForStop(third)).toMatchObject({
         cause: 'Update',
-        fieldManager: 'kubectl-set',
+        fieldManager: 'kubectl-client-side-apply',
         reason: 'season 2',
       });
       const fourth = await waitForServer('plain', third);
