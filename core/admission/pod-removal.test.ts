@@ -49,7 +49,7 @@ test.each<[string, Partial<RemovalInput>]>([
   ["the workload's run", { workloadRun: run('Successful') }],
   ['one of two runs', { workloadRun: run('Running'), removalRun: run('Successful') }],
 ])('allows after a recent success of %s', (_, input) => {
-  expect(decide(input)).toEqual({ action: 'allow' });
+  expect(decide(input)).toEqual({ action: 'allow', grounds: expect.objectContaining({ hook: 'passed' }) });
 });
 
 test.each<[string, Partial<RemovalInput>]>([
@@ -100,6 +100,7 @@ describe('with spec.players', () => {
   test('an override says how many players it cuts off', () => {
     expect(decide({}, { workload: counting, count: 2, isOverridden: true })).toEqual({
       action: 'allow',
+      grounds: expect.objectContaining({ permit: 'waived', hook: 'unawaited' }),
       warning: 'Stopping the game in pod lobby-a cuts off 2 players.',
     });
   });

@@ -5,6 +5,7 @@ import { podIndexes, type Stores } from '../../activities/ports.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { releaseAt } from '../../test/support/fixtures/release-views.ts';
+import { exposeBackupGauges } from '../backups/metrics.ts';
 import { exposeVmMetrics } from '../compute-node/metrics.ts';
 import { createAttemptCounter } from '../notifier/feature.ts';
 import { exposeReleaseMetrics } from '../release/metrics.ts';
@@ -47,9 +48,14 @@ class Fixture {
     exposeVmMetrics(registry, mode, {
       computeNodes,
       backups: none,
-      repositories: none,
       schedules: none,
       clusters: none,
+      nowMs: Date.now,
+    } as never);
+    exposeBackupGauges(registry, mode, {
+      backups: none,
+      repositories: none,
+      schedules: none,
       nowMs: Date.now,
     } as never);
     exposeReleaseMetrics(registry, mode, releases);
