@@ -53,6 +53,7 @@ class Fixture {
       nowMs: Date.now,
     } as never);
     exposeBackupGauges(registry, mode, {
+      local: {},
       backups: none,
       repositories: none,
       schedules: none,
