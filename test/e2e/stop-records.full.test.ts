@@ -89,12 +89,21 @@ describeWith(REAL_NODE_PREREQUISITES, 'the records of stops', () => {
 
   beforeAll(async () => {
     await games.admin.kubectl('create', 'namespace', 'other');
+    await eventually('GameServers are served', () => games.admin.kubectl('get', 'gameservers'));
     await Promise.all([
       createUser('ana', 'edit'),
       createUser('mod', 'holdfast-moderator'),
       createUser('matchmaker', 'holdfast-claimant'),
       createUser('bo', 'edit', 'other'),
     ]);
+    await games.admin.kubectl('create', 'role', 'end-matches', '--verb=delete', '--resource=gameservers.agones.dev');
+    await games.admin.kubectl(
+      'create',
+      'rolebinding',
+      'end-matches',
+      '--role=end-matches',
+      '--serviceaccount=default:matchmaker',
+    );
     const metrics = [
       { name: 'save', provider: { exec: { container: 'game', command: ['true'], timeoutSeconds: 600 } } },
     ];
@@ -217,9 +226,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the records of stops', () => {
         return await ana.get(`pod/${pod}`);
       };
       const ordinary = await claim('first');
-      await eventually('GameServers are served', () =>
-        matchmaker.kubectl('delete', 'gameserver', ordinary.metadata.name),
-      );
+      await matchmaker.kubectl('delete', 'gameserver', ordinary.metadata.name);
       const pod = await claim('second');
       await ana.kubectl('delete', 'gameserver', pod.metadata.name);
       await ana.kubectl('scale', 'gamedeployment/match', '--replicas=0');
