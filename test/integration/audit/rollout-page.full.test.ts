@@ -3,8 +3,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { readResult } from '../../../core/util/run-result.ts';
 import { CHROMIUM, launchChromium } from '../../../tools/devstack/chromium.ts';
+import { openPage } from '../../support/browser.ts';
+import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { readDetails } from '../../support/temporal-ui.ts';
 import { Canary, KINDS } from '../restore/canary.ts';
 import { timerSummaries } from '../rollout/rollout-history.ts';
 import { expectAnswers, findRun, PRIVATE, readHistories, runCanary } from './rollout-page.ts';
@@ -44,6 +47,23 @@ test.concurrent.for(KINDS)('a %s notes an abort by its hook, and a rollback by t
 });
 
 describeWith([CHROMIUM], "Temporal's UI", () => {
+  test("a stop is told in sentences, in which its user's reason stays text", async () => {
+    await new Canary(operator.cluster, 'GameStatefulSet', 'default', 'zone', []).create();
+    const reason = '![x](http://127.0.0.1:1/x.png) <img src=x>';
+    await operator.holdfast('restart', '--pod=zone-0', `--reason=${reason}`);
+    const findStop = async () =>
+      JSON.parse(await operator.holdfast('audit', '--pod=zone-0', '--output=json')).entries.find(
+        ({ type }: { type: string }) => type === 'Stop',
+      );
+    const { workflowId } = await eventually('the audit has the stop', findStop);
+    const browser = await launchChromium();
+    onTestFinished(() => browser.close());
+    const { page } = await openPage(browser, 'about:blank');
+    const { text, markup } = await readDetails(page, await findRun(operator, workflowId));
+    expect(text).toMatch(/^zone-0 was stopped with .+, for a restart by .+ \(verified\): .+\n+It ran revision zone-/);
+    expect([text.includes(reason), markup]).toEqual([true, []]);
+  });
+
   test('closed runs tell their stories without a controller', async () => {
     const stories = [await runCanary(operator, 'GameStatefulSet'), await runCanary(operator, 'Deployment')];
     await operator.controller.stop();
