@@ -447,7 +447,7 @@ describe('allowed', () => {
 });
 
 test("the rule for a stop's keys knows their constants by their current names", () => {
-  const definitions = execFileSync('git', ['grep', '-hE', 'const [A-Z_]+ = ', 'core', 'crds'], {
+  const definitions = execFileSync('git', ['grep', '-hE', 'const [A-Z_]+ = ', '--', 'core', 'crds'], {
     cwd: ROOT,
   }).toString();
   for (const [constant, key] of MODULES.flatMap(({ keys }) => Object.entries(keys)))

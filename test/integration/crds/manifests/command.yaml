@@ -122,3 +122,24 @@ spec:
   inPlace: true
   override: true
   notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: default-audit
+spec:
+  target: { kind: Namespace, name: default }
+  verb: audit
+  user: ana
+  audit:
+    kind: GameDeployment
+    name: lobby
+    pod: lobby-x7k2p
+    since: "2026-01-01T00:00:00Z"
+    until: "2026-01-02T00:00:00Z"
+    after: "0"
+    summary: true
+  notAfter: "2026-01-01T10:01:00Z"
+status:
+  phase: Applied
+  page: '{"entries":[]}'

@@ -169,6 +169,8 @@ spec:
 status:
   observedGeneration: 1
   phase: Completed
+  reason: ""
+  message: ""
   consistency: Held
   server: *server
   hold:
@@ -209,6 +211,8 @@ spec:
 status:
   observedGeneration: 1
   phase: Skipped
+  reason: ""
+  message: ""
   restore:
     phase: Completed
     reason: Completed

@@ -96,6 +96,11 @@ spec:
       status:
         phase: Pending
 status:
+  hookCommands:
+    retriedAtMs: 1
+    skippedAtMs: 2
+    abortedAtMs: 3
+    pods: { lobby-x7k2p: { retriedAtMs: 4, skippedAtMs: 5, abortedAtMs: 6 } }
   waiting:
     - reason: PodsNotReady
       conditions: [Ready]
