@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { findRestartRequester } from '../../core/admission/requests.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
+import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import type { AuditRecordSpec } from '../../crds/audit-record.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 import { gameDeployments, playerGuards, pods } from '../../kubernetes/resource-types.ts';
@@ -105,4 +106,33 @@ test('a guard restarts each server that its sender knew of, also after a failed 
   stored.isExpired = () => true;
   await run();
   expect([listAsked(), records.length]).toEqual([['chart-0', 'chart-1'], 1]);
+});
+
+test('a plain request does not erase who has forced the stop', async () => {
+  const { server, stored, addPod, run } = setUp({ ...ONE_POD, force: true });
+  addPod('lobby-0');
+  await run();
+  stored.current = aCommand({ verb: 'restart', user: 'nightly', ...ONE_POD });
+  stored.current.metadata.name = 'nightly';
+  await run();
+  expect(server.list(pods).map(findRestartRequester)).toMatchObject([{ force: true, reason: 'lag' }]);
+});
+
+test("only who may edit a Release's member restarts it", async () => {
+  const { server, stored, run } = setUp({});
+  server.update(gameDeployments, LOBBY, { metadata: { labels: { [RELEASE_LABEL]: 'game' } } });
+  await expect(run()).rejects.toThrow('would wait for a new version of Release game');
+  stored.current.spec.override = true;
+  expect(await run()).toBe('gamedeployment/lobby restarted');
+});
+
+test('only who may edit a guard continues its halted update', async () => {
+  const { server, stored, addPod, run, listAsked } = setUp({ ...GUARD, ...ONE_POD });
+  addPod('lobby-0');
+  const status = { waiting: 'Eviction,Update', lostSave: { message: 'A save has failed.' } };
+  server.put(playerGuards, { ...server.get(playerGuards, LOBBY), status } as never);
+  await expect(run()).rejects.toThrow('would continue a halted update. A save has failed.');
+  stored.current.spec.override = true;
+  await run();
+  expect(listAsked()).toEqual(['lobby-0']);
 });

@@ -1,7 +1,7 @@
 /** Carries out the Command `restart` for a game workload, a guard or one of their servers. */
 
 import type { Ports } from '../../activities/ports.ts';
-import { buildRestartRequest } from '../../core/admission/requests.ts';
+import { buildRestartRequest, findRestartRequester } from '../../core/admission/requests.ts';
 import { createdAtMs } from '../../core/commands/lifetime.ts';
 import { buildRestartPatch, describeRestart, requesterOf } from '../../core/commands/restart.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -74,7 +74,10 @@ async function restartServers(
   const { client } = ports;
   const { spec, status } = stored.current;
   const servers = (await readServers(ports, stored.current, target)).filter(isActive);
-  const due = servers.filter((pod) => lastRequestOf(pod) !== stored.current.metadata.name);
+  // A plain request must not erase who has forced the stop.
+  const due = servers.filter(
+    (pod) => lastRequestOf(pod) !== stored.current.metadata.name && (spec.force || !findRestartRequester(pod)?.force),
+  );
   // An earlier attempt may have stopped some, and the sender of a force deletes the pod too.
   const hasBegun = status?.phase === 'Pending' || (spec.force === true && due.length === 0);
   if (stored.isExpired() && !hasBegun) throw new ExpiredError();
