@@ -46,8 +46,10 @@ test.each(freshSeeds(100))('each stop of a guarded server has one true record (s
   expectKept(seed, cluster.world, [...cluster.promises.violations, ...(await records.finish())]);
 });
 
-test.runIf(IS_FULL && !HAS_CHOSEN_SEEDS)('the seeds reach each way of a record', () => {
+test('the seeds reach each way of a record', () => {
   const origins = ['plan', 'plan in place', 'review', 'no review'].map((origin) => `a record of ${origin}`);
   const events = [...origins, 'a record meets an outage', 'a second run is refused', 'a clean end', 'a verified name'];
-  expect(events.filter((event) => !seen.has(event))).toEqual([]);
+  // Only the full tier plays enough seeds to reach them all.
+  if (IS_FULL && !HAS_CHOSEN_SEEDS) expect(events.filter((event) => !seen.has(event))).toEqual([]);
+  else expect(seen.size).toBeGreaterThan(0);
 });
