@@ -50,9 +50,9 @@ describeWith([CHROMIUM], "Temporal's UI", () => {
   test("a stop is told in sentences, in which its user's reason stays text", async () => {
     await new Canary(operator.cluster, 'GameStatefulSet', 'default', 'zone', []).create();
     const reason = '![x](http://127.0.0.1:1/x.png) <img src=x>';
-    await operator.holdfast('restart', '--pod=zone-0', `--reason=${reason}`);
+    await operator.holdfast('restart', '--pod=zone-gamestatefulset-0', `--reason=${reason}`);
     const findStop = async () =>
-      JSON.parse(await operator.holdfast('audit', '--pod=zone-0', '--output=json')).entries.find(
+      JSON.parse(await operator.holdfast('audit', '--pod=zone-gamestatefulset-0', '--output=json')).entries.find(
         ({ type }: { type: string }) => type === 'Stop',
       );
     const { workflowId } = await eventually('the audit has the stop', findStop);
@@ -60,7 +60,9 @@ describeWith([CHROMIUM], "Temporal's UI", () => {
     onTestFinished(() => browser.close());
     const { page } = await openPage(browser, 'about:blank');
     const { text, markup } = await readDetails(page, await findRun(operator, workflowId));
-    expect(text).toMatch(/^zone-0 was stopped with .+, for a restart by .+ \(verified\): .+\n+It ran revision zone-/);
+    expect(text).toMatch(
+      /^zone-\S+-0 was stopped with .+, for a restart by .+ \(verified\): .+\n+It ran revision zone-/,
+    );
     expect([text.includes(reason), markup]).toEqual([true, []]);
   });
 

@@ -100,7 +100,7 @@ test('a move needs its own verbs, and `restart` for a reboot', async () => {
   await expect(send(mover, { verb: 'abortMigration' })).rejects.toThrow('verb abortMigration on computenodes/db');
   await send(developer, { restart: true });
   await send(developer, { verb: 'abortMigration', force: true });
-  await expect(send(developer, { force: true })).rejects.toThrow(/field force .* the verb abortMigration/);
+  await expect(send(developer, { force: true })).rejects.toThrow(/field force .* the verbs abortMigration/);
   await expect(send(developer, { mode: 'Hard' })).rejects.toThrow(/field mode .* the verb start or stop or restart/);
 });
 

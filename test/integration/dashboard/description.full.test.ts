@@ -244,7 +244,7 @@ describeWith([CHROMIUM], 'the description of a workload', () => {
     const seen = await viewer.open('/ns/default/gamestatefulset/zone');
     await untilText(seen.page.getByRole('main'), /Read-only.*zone-2 Held/);
     expect(await button(seen.page, 'Restart server').count()).toBe(0);
-    expect((await restart(viewer, {})).message).toContain('cannot patch resource "pods"');
+    expect((await restart(viewer, {})).message).toContain('cannot create resource "commands"');
     expect((await restart(editor, { pod: 'probe' })).message).toContain('does not belong to zone');
     const { message } = await restart(editor, { pod: 'zone-1', fingerprint });
     expect(message).toContain('nothing was written. Now: pod zone-1 has been replaced');
