@@ -90,6 +90,8 @@ export const MAX_CLAIMS_PER_POD = 200;
 export const OPEN_LABEL = 'holdfast.dev/open';
 /** "true" on a claimed pod whose revision is no longer wanted. */
 export const OUTDATED_LABEL = 'holdfast.dev/outdated';
+/** "true" on a claimed pod whose revision was aborted or superseded. Only a request that names the server may join it. */
+export const CLOSED_LABEL = 'holdfast.dev/closed';
 /** The ServiceAccount of pods with `fleet.agonesSdk`, its ClusterRole, and the admission policy that limits it. */
 export const AGONES_SDK_ACCOUNT = 'holdfast-agones-sdk';
 /** Custom verbs on pods. They grant nothing, and tell the policies whose `patch` to limit: a claimant's, and a sidecar's. */

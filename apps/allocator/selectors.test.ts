@@ -2,7 +2,14 @@ import { fromJson, type JsonObject } from '@bufbuild/protobuf';
 import { describe, expect, test } from 'vitest';
 import type { NewClaim } from '../../core/claims/matches.ts';
 import { OversizeError, pickPod } from '../../core/claims/pick.ts';
-import { CLAIM_DATA_ANNOTATION, LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, VALUES_ANNOTATION } from '../../crds/api.ts';
+import {
+  CLAIM_DATA_ANNOTATION,
+  CLOSED_LABEL,
+  LEAVING_LABEL,
+  OPEN_LABEL,
+  OUTDATED_LABEL,
+  VALUES_ANNOTATION,
+} from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
@@ -12,6 +19,7 @@ import { readAllocation } from './request.ts';
 const VALUES = { counters: { players: { count: 1, capacity: 50 } }, lists: { ids: { values: ['ann'], capacity: 9 } } };
 const W7 = { world: 'w7' };
 const ROOM = { counters: { players: { minAvailable: 1 } } };
+const NAME = { 'agones.dev/gameserver': 'used' };
 const TICKET = 'x'.repeat(9_000);
 
 const aServer = (name: string, base: { build(): Pod }, labels = {}, annotations = {}): Pod =>
@@ -39,6 +47,7 @@ const UNFIT = [
   aUsed(aClaimedPod('r1'), { [LEAVING_LABEL]: 'true' }),
   aUsed(aClaimedPod('r1'), { [OUTDATED_LABEL]: 'true' }),
 ];
+const CLOSED = aUsed(aClaimedPod('r1'), { [OUTDATED_LABEL]: 'true', [CLOSED_LABEL]: 'true', ...NAME });
 const STUFFED = aUsed(aClaimedPod('r1'), {}, { [CLAIM_DATA_ANNOTATION]: `{"annotations":{"first":"${TICKET}"}}` });
 const WITHOUT_ROOM = [
   aUsed(aSharedPod('r1', { a: 0, b: 0 }, 2)),
@@ -64,6 +73,8 @@ describe.each<[string, Request]>([
     for (const pod of UNFIT) expect(pick(request, [pod])).toBe('used');
     expect(pick(request, [STUFFED])).toBeUndefined();
   });
+
+  test('never gets a server of an aborted version', () => expect(pick(request, [CLOSED])).toBeUndefined());
 });
 
 describe.each<[string, Request, string | undefined]>([
@@ -73,7 +84,7 @@ describe.each<[string, Request, string | undefined]>([
   ['a value of a list', [[{ lists: { ids: { containsValue: 'ann' } } }, ROOM]], 'free'],
 ])('a request that looks for %s', (_, request, ifFull) => {
   test('stays with its server, however unfit', () => {
-    for (const pod of UNFIT) expect(pick(request, [FREE, pod])).toBe('used');
+    for (const pod of [...UNFIT, CLOSED]) expect(pick(request, [FREE, pod])).toBe('used');
     expect(() => pick(request, [FREE, STUFFED])).toThrow(OversizeError);
   });
 
@@ -85,6 +96,10 @@ describe.each<[string, Request, string | undefined]>([
 test('an expression closes a world to the request, and starts no second copy', () => {
   const selector = { matchLabels: W7, matchExpressions: [{ key: OUTDATED_LABEL, operator: 'DoesNotExist' }] };
   expect(pick([[selector], W7], [FREE, UNFIT[2]!])).toBeUndefined();
+});
+
+test('a request for a seat on a server that it names joins an aborted version', () => {
+  expect(pick([[{ matchLabels: NAME, ...ROOM }]], [FREE, CLOSED])).toBe('used');
 });
 
 test('a world starts again once its pod is terminating', () => {

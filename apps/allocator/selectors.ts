@@ -5,6 +5,7 @@ import { listClaimIds } from '../../core/claims/matches.ts';
 import type { Candidate, Preferences, Selector } from '../../core/claims/pick.ts';
 import { entryOf } from '../../core/claims/values.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
+import { GAME_SERVER_LABEL } from '../../core/well-known-keys.ts';
 import type { LabelSelectorRequirement, Pod } from '../../crds/kubernetes.ts';
 import { toClaimId } from '../agones-protocol/ids.ts';
 import { invalid, requireLabel, requireLabels, unsupported } from '../agones-protocol/refusals.ts';
@@ -74,7 +75,8 @@ type Purpose = 'room' | 'world' | 'server';
 function findPurpose(selector: GameServerSelector, labels: Labels): Purpose {
   const { matchLabels, counters, lists } = selector;
   if (!asksForUsed(selector)) return 'room';
-  if (Object.values(lists).some(({ containsValue }) => containsValue !== '')) return 'server';
+  const hasValue = Object.values(lists).some(({ containsValue }) => containsValue !== '');
+  if (hasValue || Object.hasOwn(matchLabels, GAME_SERVER_LABEL)) return 'server';
   const given = Object.keys(matchLabels).filter((key) => Object.hasOwn(labels, key));
   const locks = given.some((key) => labels[key] !== matchLabels[key]);
   if (locks || Object.keys({ ...counters, ...lists }).length > 0) return 'room';

@@ -4,6 +4,7 @@ import {
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
+  CLOSED_LABEL,
   JOINS_ANNOTATION,
   OPEN_LABEL,
   OWN_CLAIM_PREFIXES,
@@ -47,6 +48,9 @@ export const isShared = (pod: Pod): boolean => isClaimed(pod) && pod.metadata.la
 
 /** Whether the pod takes further claims as long as it has room. */
 export const isOpen = (pod: Pod): boolean => isShared(pod) && pod.metadata.labels?.[OPEN_LABEL] !== undefined;
+
+/** Whether no request that only asks for room may get the pod. */
+export const isClosed = (pod: Pod): boolean => pod.metadata.labels?.[CLOSED_LABEL] === 'true' && isClaimed(pod);
 
 /** Whether a matchmaker holds the claim. */
 export const isClaimedForMatch = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayers(pod);

@@ -6,6 +6,7 @@ import {
   CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
+  CLOSED_LABEL,
   JOINS_ANNOTATION,
   LEAVING_LABEL,
   OPEN_LABEL,
@@ -47,7 +48,7 @@ import {
 } from './claim.ts';
 import { isJoined } from './joins.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
-import { isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
+import { isAbandoned, isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
 import {
   findAbortedRevision,
   findWhySpent,
@@ -230,6 +231,7 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
   const wanted = {
     [OPEN_LABEL]: countPlaces(input, state, isTold)?.toString() ?? null,
     [OUTDATED_LABEL]: isTold ? 'true' : null,
+    [CLOSED_LABEL]: isTold && isAbandoned(pod, workload) ? 'true' : null,
     ...(staysClaimed && node && { [LEAVING_LABEL]: findLeavingTaints(node).length > 0 ? 'true' : null }),
   };
   return Object.fromEntries(

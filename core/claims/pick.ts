@@ -12,7 +12,7 @@ import { UserFacingError } from '../errors.ts';
 import { hasGameExited } from '../pods/game-containers.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
 import { hasLogRoom } from './allocation-log.ts';
-import { claimDataOf, claimedAtMs, isClaimed, isReserved } from './claim.ts';
+import { claimDataOf, claimedAtMs, isClaimed, isClosed, isReserved } from './claim.ts';
 import { byteLengthOf } from './data.ts';
 import { findJoinedData, takesJoins } from './joins.ts';
 import {
@@ -81,12 +81,13 @@ interface NodeLoad {
 
 const hasLabel = ({ metadata }: Pod, key: string): boolean => metadata.labels?.[key] === 'true';
 
-/** Nothing closes a pod to joins, so it can only empty if it goes last. */
+/** Such a pod still takes joins, so it can only empty if it goes last. */
 const rankFitness = (pod: Pod): number =>
   isReady(pod) ? Number(hasLabel(pod, LEAVING_LABEL) || hasLabel(pod, OUTDATED_LABEL)) : 2;
 
 interface Summary extends Pick<Candidate, 'claims' | 'room'> {
   isLoad: boolean;
+  isClosed: boolean;
   fitness: number;
   /** Left out until a request may join. */
   takesJoins?: boolean;
@@ -98,8 +99,13 @@ const summaries = new WeakMap<Pod, Summary>();
 function summarize(pod: Pod): Summary {
   const known = summaries.get(pod);
   if (known !== undefined) return known;
-  const isLoad = isClaimed(pod) && isActive(pod);
-  const summary = { room: countRoom(pod), claims: listClaimIds(pod).length, isLoad, fitness: rankFitness(pod) };
+  const summary = {
+    room: countRoom(pod),
+    claims: listClaimIds(pod).length,
+    isLoad: isClaimed(pod) && isActive(pod),
+    isClosed: isClosed(pod),
+    fitness: rankFitness(pod),
+  };
   summaries.set(pod, summary);
   return summary;
 }
@@ -147,6 +153,7 @@ function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): 
     const selector = mayName && isUsed ? findNaming(selectors, match) : -1;
     match.isNamed = selector !== -1 && !isReserved(pod) && !hasGameExited(pod, undefined);
     if (match.isNamed && selector < (named?.selector ?? selectors.length)) named = { pod, selector };
+    if (summary.isClosed && !match.isNamed) continue;
     if (selectors.length > 0) match.selector = findMatching(selectors, match);
     if (match.selector !== -1 && (room > 0 || isJoin)) matches.push(match);
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import { CLOSED_LABEL, LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
@@ -34,15 +34,25 @@ it.each<[string, Partial<OfferInput>]>([
 
 it.each<[string, string, Partial<OfferInput>]>([
   ['its successor serves', 'r1', fleet(SERVING)],
-  ['the rollout has finished', 'r1', fleet({ currentRevision: 'r2' })],
-  [
-    'its rollout is aborted',
-    'r2',
-    fleet({ conditions: [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] }),
-  ],
+  ['the rollout has finished', 'r1', fleet({ currentRevision: 'r2', previousRevisions: ['r1'] })],
 ])('a claimed pod is closed and told that it is outdated once %s', (_, revision, changes) => {
   expect(planFor(shared(revision), changes)?.labels).toEqual({ [OPEN_LABEL]: null, [OUTDATED_LABEL]: 'true' });
   expect(planFor(aClaimedPod(revision), changes)?.labels).toEqual({ [OPEN_LABEL]: '1', [OUTDATED_LABEL]: 'true' });
+});
+
+const ABORTED = { conditions: [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] };
+
+it.each([
+  ['aborted', ABORTED],
+  ['aborted, although it was stable once', { ...ABORTED, previousRevisions: ['r2'] }],
+  ['reverted', { updateRevision: 'r1' }],
+  ['superseded', { updateRevision: 'r3' }],
+])('a claimed pod is closed to joins once its rollout is %s, until that is tried again', (_, status) => {
+  const labels = { [OUTDATED_LABEL]: 'true', [CLOSED_LABEL]: 'true' };
+  expect(planFor(shared(), fleet(status))?.labels).toEqual({ [OPEN_LABEL]: null, ...labels });
+  const closed = aSharedPod('r2', { a: 0 }, null).with(({ metadata }) => Object.assign(metadata.labels!, labels));
+  expect(planFor(closed, fleet(status))).toBeUndefined();
+  expect(planFor(closed)?.labels).toEqual({ [OPEN_LABEL]: '4', [OUTDATED_LABEL]: null, [CLOSED_LABEL]: null });
 });
 
 it.each<[string, { build(): Pod }, Partial<OfferInput>]>([

@@ -47,6 +47,14 @@ export function isOutdated(pod: Pod, workload: GameDeployment): boolean {
   return revision !== workload.status?.currentRevision || isUpdateTakingOver(workload);
 }
 
+/** Whether the pod's revision was aborted, or was superseded before it became stable. */
+export function isAbandoned(pod: Pod, workload: GameDeployment): boolean {
+  const { currentRevision, updateRevision, previousRevisions = [] } = workload.status ?? {};
+  const revision = revisionOf(pod);
+  if (revision === findAbortedRevision(workload)) return true;
+  return updateRevision !== undefined && ![currentRevision, updateRevision, ...previousRevisions].includes(revision);
+}
+
 /** A claim that nobody ends would hold its place for as long as other matches keep the pod alive. */
 export function closesAtMs(pod: Pod, { spec }: GameDeployment): number {
   const seconds = spec.fleet?.claimSeconds;

@@ -29,10 +29,11 @@ const RECHECK_MS = 250;
  * offer are checked again anyway.
  */
 function offerProjection(workload: GameWorkload): string {
-  const { currentRevision, updateRevision, updateStrategy } = workload.status ?? {};
+  const { currentRevision, updateRevision, previousRevisions, updateStrategy } = workload.status ?? {};
   const rollout = offersPods(workload) && [
     currentRevision,
     updateRevision,
+    previousRevisions,
     updateStrategy?.partition,
     isUpdateTakingOver(workload),
     needsRoom(workload) && workload.status?.fleet?.claimed,

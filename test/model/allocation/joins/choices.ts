@@ -15,12 +15,15 @@ const FITNESS = ['fit', 'leaving or outdated', 'not Ready'];
 interface Fleet {
   pods: Pod[];
   nodes: ModelNodes;
-  revision: string;
+  /** The stable revision, and that of a rollout which goes on. */
+  wanted: string[];
+  /** The revisions that were stable before. */
+  previous: string[];
 }
 
-function rankFitness(pod: Pod, { nodes, revision }: Fleet): number {
+function rankFitness(pod: Pod, { nodes, wanted }: Fleet): number {
   if (!pod.status!.conditions!.some(({ type, status }) => type === 'Ready' && status === 'True')) return 2;
-  return Number(nodes.isLeaving(pod.spec.nodeName) || (stateOf(pod) === 'claimed' && revisionOf(pod) !== revision));
+  return Number(nodes.isLeaving(pod.spec.nodeName) || (stateOf(pod) === 'claimed' && !wanted.includes(revisionOf(pod))));
 }
 
 const isStuffed = (pod: Pod): boolean =>
@@ -41,7 +44,13 @@ export function couldTake(pod: Pod, { seats = 0, isPlayer, locks, hasTicket }: R
 export function checkChoice(request: Request, name: string | undefined, fleet: Fleet, checker: Checker): void {
   const { world } = request;
   const running = fleet.pods.filter((pod) => world && runsWorld(pod, world));
-  const allowed = running.length > 0 ? running : fleet.pods.filter((pod) => !world || stateOf(pod) === 'free');
+  const isAbandoned = (pod: Pod): boolean =>
+    stateOf(pod) === 'claimed' && ![...fleet.wanted, ...fleet.previous].includes(revisionOf(pod));
+  const others = fleet.pods.filter((pod) => (world ? stateOf(pod) === 'free' : !isAbandoned(pod)));
+  const allowed = running.length > 0 ? running : others;
+  if (name !== undefined && running.some(isAbandoned)) checker.seen.add('a world of an aborted version is joined');
+  if (!world && fleet.pods.some((pod) => isAbandoned(pod) && couldTake(pod, request)))
+    checker.seen.add('passed over: an aborted version');
   const ranks = new Map(
     allowed.filter((pod) => couldTake(pod, request)).map((pod) => [pod.metadata.name, rankFitness(pod, fleet)]),
   );

@@ -109,6 +109,9 @@ export class JoinChecker implements Checker {
     const added = listAddedIds(before, after);
     if (added.length > 0) this.#checkAdmission(before, after, added.length);
     const requests = added.map((id) => this.#requests.get(id)!);
+    const forRoom = requests.find(({ world }) => world === undefined || !runsWorld(before, world));
+    if (forRoom && labelOf(before, 'holdfast.dev/closed') !== undefined)
+      this.report(`${forRoom.name} gets ${name}, whose version is aborted`);
     let seats = valuesOf(before).counters.seats.count;
     for (const [index, id] of added.entries()) {
       const earlier = this.#holders.findLast((each) => each.id === id);

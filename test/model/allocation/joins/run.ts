@@ -45,6 +45,9 @@ export class JoinRun implements Surroundings<JoinChecker> {
   #replicas: JoinReplica[] = [];
   #claimsPerPod: number | undefined;
   #revision = 'r1';
+  #previousRevisions: string[] = [];
+  /** The revision of a rollout that is open, or aborted. */
+  #update: { revision: string; isAborted: boolean } | undefined;
 
   constructor(seed: number) {
     this.api.nowMs = NOW;
@@ -92,13 +95,19 @@ export class JoinRun implements Surroundings<JoinChecker> {
     const { api, random } = this;
     const pattern = random.pick(PATTERNS.slice(1))!;
     for (let round = 0; round < 4; round += 1) {
-      if (random.chance(0.2)) this.#revision = `r${round + 2}`;
+      if (random.chance(0.2)) {
+        this.#previousRevisions.unshift(this.#revision);
+        this.#revision = `r${round + 2}`;
+      }
+      if (random.chance(0.3)) this.#advanceRollout();
       if (random.chance(0.5)) this.#changeFitness();
       // The leader acts in a third of the ticks, and must have had its turn.
       await this.#pass(5_000);
       await this.#addFreeServers(random.below(2), 4);
       const request = this.#addRequest({ ...pattern, hasId: true, hasTicket: random.chance(0.5) });
-      const fleet = { pods: [...api.pods.values()], nodes: this.#nodes, revision: this.#revision };
+      const { revision = [], isAborted } = this.#update ?? {};
+      const wanted = [this.#revision, isAborted ? [] : revision].flat();
+      const fleet = { pods: [...api.pods.values()], nodes: this.#nodes, wanted, previous: this.#previousRevisions };
       void this.#pickReplica().allocate(request);
       await this.#passWhile(this.#hasOpenCalls);
       const pod = [...api.pods.values()].find((each) => idsOf(each).includes(request.name));
@@ -169,6 +178,7 @@ export class JoinRun implements Surroundings<JoinChecker> {
     if (random.chance(0.01)) this.#pickReplica().hasCrashed = true;
     if (random.chance(0.002)) this.#toggleSharing();
     if (random.chance(0.005)) this.#changeFitness();
+    if (random.chance(0.01)) this.#advanceRollout();
     if (server === undefined) return;
     const pod = api.pods.get(server.name)!;
     if (random.chance(0.01)) server.kill();
@@ -179,6 +189,15 @@ export class JoinRun implements Surroundings<JoinChecker> {
       api.put(server.name, undefined);
       this.#servers = this.#servers.filter((each) => each !== server);
     }
+  }
+
+  /** Starts a rollout, or aborts, retries or supersedes it. */
+  #advanceRollout(): void {
+    const update = this.#update;
+    this.#update =
+      update === undefined || this.random.chance(0.2)
+        ? { revision: `canary-${this.api.version}`, isAborted: false }
+        : { ...update, isAborted: !update.isAborted };
   }
 
   #toggleSharing(): void {
@@ -199,7 +218,8 @@ export class JoinRun implements Surroundings<JoinChecker> {
       lists: { players: { values: [], capacity } },
     };
     const annotations = { 'holdfast.dev/values': JSON.stringify(values) };
-    const pod = aPod(this.#revision, name)
+    const isCanary = this.#update?.isAborted === false && random.chance(0.7);
+    const pod = aPod(isCanary ? this.#update!.revision : this.#revision, name)
       .node(random.pick(['n1', 'n2']))
       .build();
     api.put(name, merge(pod, { metadata: { uid: `uid-${name}`, ownerReferences: [OWNER], annotations } }) as Pod);
@@ -247,7 +267,12 @@ export class JoinRun implements Surroundings<JoinChecker> {
     for (const server of this.#servers) server.tick();
     if (!random.chance(0.3)) return;
     const workload = aWorkload({ fleet: { maxPods: 99, claimsPerPod: this.#claimsPerPod } });
-    const status = { currentRevision: this.#revision, updateRevision: this.#revision };
+    const status = {
+      currentRevision: this.#revision,
+      updateRevision: this.#update?.revision ?? this.#revision,
+      previousRevisions: [...this.#previousRevisions],
+      conditions: this.#update?.isAborted ? [{ type: 'Progressing', reason: 'RolloutAborted' }] : [],
+    };
     const isLagging = hasFaults && random.chance(0.5);
     this.#leader.step({ ...workload, status } as GameDeployment, this.#nodes, isLagging ? random : undefined);
   }
