@@ -236,6 +236,7 @@ export const TASKS = {
   'stray-member-warnings': { runsOn: 'leader', file: 'release/misconfigured-warnings.ts' },
   'claim-counts': { runsOn: 'leader', file: 'claims/ends.ts' },
   'empty-buffer-times': { runsOn: 'leader', file: 'claims/empty-buffers.ts' },
+  'pod-histories': { runsOn: 'everyReplica', file: 'hooks/pod-histories.ts' },
   'policy-checks': { runsOn: 'everyReplica', file: 'policy-check.ts' },
   'optional-watches': { runsOn: 'everyReplica', file: 'optional-resource.ts' },
   'member-connections': { runsOn: 'everyReplica', file: 'release/feature.ts' },

@@ -9,16 +9,19 @@ import { buildMetadataPatch } from '../../core/pods/in-place/patches.ts';
 import { HOT_PATCH_STATE_ANNOTATION, IN_PLACE_STATE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { HookArgument, HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { ObjectStore } from '../../kubernetes/store.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
 import { aPod, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { listenForTest } from '../../test/support/loopback-server.ts';
+import type { HookPorts } from './measure-run.ts';
+import { PodHistories } from './pod-histories.ts';
 
 const BY_NAME = 'rate(errors{pod=~"{{ args.CanaryPods }}"}[{{ args.Window }}])';
 const BY_REVISION = 'rate(errors{hash="{{ args.CanaryRevision }}"}[2m]) / rate(errors{hash="old"}[1h])';
 const SPAN = '{{ args.Now }} - {{ args.From }}';
 const ago = (seconds: number) => iso(NOW - seconds * 1000);
 const controller = (kind: string, name: string, uid: string) => [
-  { apiVersion: 'v1', kind, name, uid, controller: true },
+  { apiVersion: 'tkex.tencent.com/v1alpha1', kind, name, uid, controller: true },
 ];
 
 /** Its process is `seconds` old, beyond the margin for clocks. */
@@ -38,6 +41,17 @@ function updated(name: string, seconds?: number, state: object = {}) {
       if (seconds === undefined) Object.assign(status!.containerStatuses![0]!, old, { image: 'game:r1' });
     });
 }
+
+const zone = (name: string, seconds: number) =>
+  created(name, seconds).with(({ metadata }) => {
+    metadata.ownerReferences = controller('GameStatefulSet', 'lobby', 'w');
+  });
+
+const restarted = (name: string, seconds: number) =>
+  created(name, 5).with(({ metadata, status }) => {
+    metadata.creationTimestamp = ago(seconds + 2);
+    status!.containerStatuses![0]!.restartCount = 7;
+  });
 
 function reloaded(seconds: number, annotation: string, state: object) {
   const patch = { revision: 'r2', updateTimestamp: ago(seconds), lastContainerStatuses: {}, ...state };
@@ -60,6 +74,7 @@ interface Options {
   replicaSet?: string;
   runAgeSeconds?: number;
   hasSeries?: boolean;
+  ports?: Partial<HookPorts>;
 }
 
 /** Takes the one measurement of a step hook. Returns the query that was sent, or else the run's message. */
@@ -100,6 +115,7 @@ async function measure(canary: { pod: Pod }[], options: Options = {}) {
     run.spec = built.hookRun.spec;
   });
   fixture.nowMs = () => NOW;
+  fixture.ports = options.ports ?? {};
   fixture.api.beforeWrite = (write) => write === 2 && fixture.abortController.abort();
   await fixture.measure().catch(() => expect(fixture.abortController.signal.aborted).toBe(true));
   const { phase, message, metricResults = [] } = fixture.api.run!.status!;
@@ -110,7 +126,7 @@ async function measure(canary: { pod: Pod }[], options: Options = {}) {
 
 const asks = (pods: string, window: string) => `rate(errors{pod=~"${pods}"}[${window}])`;
 const waits = (pod: string, seconds = 60, cause = '') =>
-  `Running: metric errors is waiting for pod ${pod} to run the new version for ${seconds}s without a restart${cause}`;
+  `Running: metric errors is waiting for pod ${pod} to run the new version for ${seconds}s${cause}`;
 const UNSELECTED = ', because the query does not use CanaryPods';
 
 describe('CanaryPods and Window', () => {
@@ -118,7 +134,11 @@ describe('CanaryPods and Window', () => {
     ['start with the youngest process', [created('a', 200), updated('b', 90)], asks('a|b', '90s')],
     ['do not grow beyond five minutes', [created('a', 3000)], asks('a', '300s')],
     ['leave out an old process under the new label', [created('a', 200), updated('b')], asks('a', '200s')],
-    ['leave out the pods by which the canary has just grown', [created('a', 200), created('b', 5)], asks('a', '200s')],
+    ['include a young pod', [created('a', 200), created('b', 5)], asks('a|b', '200s')],
+    ['leave out a pod that has just run another version', [created('a', 200), updated('b', 5)], asks('a', '200s')],
+    ['leave out a young pod whose name is reused', [zone('a', 200), zone('b', 5)], asks('a', '200s')],
+    ['start after the older pod of such a name', [zone('a', 200), zone('b', 90)], asks('a|b', '90s')],
+    ['include a game that restarts after each match', [restarted('a', 200)], asks('a', '200s')],
     ['leave out other revisions', [created('a', 200), created('b', 200, 'r1')], asks('a', '200s')],
     ['include a pod that is not Ready', [updated('a', 70).notReady()], asks('a', '70s')],
     ['match a dot literally', [created('eu.a', 70)], asks('eu[.]a', '70s')],
@@ -147,7 +167,9 @@ describe('CanaryPods and Window', () => {
           metadata.ownerReferences = controller('ReplicaSet', set, set);
         });
       const pods = [ownedBy('a', replicaSet, 'r2'), ownedBy('b', 'lobby-r1', 'r1'), ownedBy('c', 'twin-r2', 'r2')];
-      expect(await measure(pods, { replicaSet, given: { CanaryRevision: 'v2' } })).toBe(asks('a', '100s'));
+      // The names of a long ReplicaSet's pods lack its hash.
+      const names = replicaSet === 'lobby-r2' ? 'a|lobby-r2-[^-aeiou]{5}' : 'a';
+      expect(await measure(pods, { replicaSet, given: { CanaryRevision: 'v2' } })).toBe(asks(names, '100s'));
     },
   );
 
@@ -167,6 +189,77 @@ describe('CanaryPods and Window', () => {
     const declared = [{ name: 'Window', value: '1h' }, { name: 'CanaryPods' }];
     expect(await measure([created('a', 70)], { declared })).toBe(asks('a', '1h'));
     expect(await measure([], { declared, given: { CanaryPods: 'x' } })).toBe(asks('x', '1h'));
+  });
+});
+
+describe('the pods that have ended', () => {
+  interface Past {
+    /** Each pod is deleted that many seconds ago. */
+    ended: [{ pod: Pod }, number][];
+    watchedSeconds?: number;
+    /** The watch is down between these two, in seconds ago. */
+    gap?: [number, number];
+    abortedSecondsAgo?: number;
+    isFleet?: boolean;
+  }
+
+  function remember({ ended, watchedSeconds = 400, gap = [0, 0], abortedSecondsAgo, isFleet = true }: Past): Options {
+    let seconds = watchedSeconds;
+    const isWatching = () => seconds > gap[0] || seconds <= gap[1];
+    const gameDeployments = new ObjectStore();
+    const pods = { isFresh: () => false, isWatching, in: () => ({ isWatching }) };
+    const stores = { pods, gameDeployments } as unknown as NonNullable<HookPorts['stores']>;
+    const podHistories = new PodHistories(stores, () => NOW - seconds * 1000);
+    for (; seconds >= 0; seconds -= 1) {
+      const conditions = seconds === abortedSecondsAgo ? [{ type: 'Progressing', reason: 'RolloutAborted' }] : [];
+      const metadata = { namespace: 'default', name: 'lobby', uid: 'w', resourceVersion: String(1000 - seconds) };
+      const status = { currentRevision: 'r1', updateRevision: 'r2', conditions };
+      const workload = { kind: 'GameDeployment', metadata, spec: isFleet ? { fleet: {} } : {}, status };
+      gameDeployments.apply('MODIFIED', workload);
+      podHistories.sweep();
+      for (const [{ pod }, at] of ended) if (at === seconds) podHistories.record(pod);
+    }
+    seconds = 0;
+    return { ports: { stores, podHistories } };
+  }
+
+  const match = (name: string, seconds: number, revision?: string): Past['ended'][number] => [
+    created(name, seconds, revision),
+    seconds - 25,
+  ];
+  const ended = [match('a', 390), match('b', 100), match('c', 75), match('d', 50), match('old', 60, 'r1')];
+  const young = [created('e', 20)];
+  const UNWATCHED = "Running: metric errors is waiting for the controller to watch the fleet's pods for 60s";
+
+  it.each<[string, Partial<Past>, string]>([
+    ['count in the window, so matches of 25 s are judged', {}, asks('b|c|d|e', '100s')],
+    ['must have run for a minute', { ended: [match('b', 100)] }, waits('e')],
+    ['limit the window after a restart', { watchedSeconds: 80 }, asks('b|c|d|e', '80s')],
+    ['are unknown just after a restart', { watchedSeconds: 55 }, UNWATCHED],
+    ['are unknown after a gap in the watch', { gap: [70, 55] }, UNWATCHED],
+    ['survive a short gap', { gap: [70, 65] }, asks('b|c|d|e', '100s')],
+    ['do not count against a retry', { abortedSecondsAgo: 60 }, asks('c|d|e', '75s')],
+    ['lose a name to another revision', { ended: [...ended, match('b', 30, 'r1')] }, asks('c|d|e', '75s')],
+    ['do not get the samples of an earlier name', { ended: [...ended, match('e', 50, 'r1')] }, asks('b|c|d', '100s')],
+  ])('%s', async (_name, past, expected) => {
+    expect(await measure(young, remember({ ended, ...past }))).toBe(expected);
+  });
+
+  it('keep a survivor from passing alone, but delay only a fleet', async () => {
+    const survivor = [created('s', 200)];
+    expect(await measure(survivor, remember({ ended, watchedSeconds: 5 }))).toBe(UNWATCHED);
+    expect(await measure(survivor, remember({ ended, gap: [3, -1] }))).toBe(UNWATCHED);
+    expect(await measure(survivor, remember({ ended, watchedSeconds: 5, isFleet: false }))).toBe(asks('s', '200s'));
+  });
+
+  it('are not measured once no pod is left', async () => {
+    expect(await measure([], remember({ ended }))).toMatch(/waiting for a pod of the new version$/);
+  });
+
+  it('shorten the window of a busy fleet', async () => {
+    const many = Array.from({ length: 3000 }, (_, index) => match(`m${index}`, 325 - Math.floor(index / 10)));
+    const query = await measure(young, remember({ ended: many }));
+    expect([query.split('|').length, /\[\d+s\]/.exec(query)?.[0]]).toEqual([1001, '[101s]']);
   });
 });
 

@@ -2,18 +2,20 @@
 import { isCanaryStepRun } from '../../core/hooks/expiry.ts';
 import {
   BEFORE_CANARY_LABEL,
+  type Canary,
   dependsOnCanaryAge,
   type LiveArguments,
   resolveLiveArguments,
   selectsByRevision,
 } from '../../core/hooks/live-arguments.ts';
 import { revisionLabelValue } from '../../core/hooks/names.ts';
+import { PodHistory } from '../../core/pods/history.ts';
 import { toCanaryPod } from '../../core/pods/in-place/running-since.ts';
-import { isActive } from '../../core/pods/predicates.ts';
+import { MAX_PREFIX_LENGTH, podNamesOf } from '../../core/protection/pod-names.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import { WORKLOAD_REVISION_LABEL } from '../../core/well-known-keys.ts';
-import type { ObjectMeta, Pod } from '../../crds/kubernetes.ts';
+import type { ObjectMeta } from '../../crds/kubernetes.ts';
 import type { MetricProvider } from '../../crds/provider.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { replicaSets } from '../../kubernetes/resource-types.ts';
@@ -31,10 +33,9 @@ export async function readLiveArguments(provider: MetricProvider, context: Provi
   const isDeployment = controllerOf({ metadata })?.kind === 'Deployment';
   const needsPods = dependsOnCanaryAge(provider, args) || (!isDeployment && selectsByRevision(provider));
   try {
-    const found = needsPods ? await listCanaryPods(metadata, context) : [];
-    const [createdAtMs, nowMs] = [parseTimestampMs(metadata.creationTimestamp), ports.nowMs()];
-    const canary = found.filter(isActive).map((pod) => toCanaryPod(pod, createdAtMs, nowMs));
-    return resolveLiveArguments(provider, args, canary, nowMs);
+    const canary = needsPods ? await readCanary(metadata, context) : { pods: [] };
+    const awaitedAtMs = parseTimestampMs(metadata.creationTimestamp);
+    return resolveLiveArguments(provider, args, { ...canary, awaitedAtMs }, ports.nowMs());
   } catch (error) {
     signal.throwIfAborted();
     if (!isApiError(error)) throw error;
@@ -42,15 +43,35 @@ export async function readLiveArguments(provider: MetricProvider, context: Provi
   }
 }
 
-async function listCanaryPods(metadata: ObjectMeta, { ports, run, signal }: ProviderContext): Promise<Pod[]> {
+async function readCanary(metadata: ObjectMeta, context: ProviderContext): Promise<Omit<Canary, 'awaitedAtMs'>> {
+  const { ports, run, signal } = context;
   const [{ namespace }, owner] = [run, controllerOf({ metadata })];
-  const workloadUid = owner?.kind === 'Deployment' ? undefined : owner?.uid;
-  const list = (revision: string) => listRevisionPods(ports, { namespace, revision, workloadUid }, signal);
-  const label = metadata.labels?.[WORKLOAD_REVISION_LABEL] ?? '';
-  const { pods, spec } = await list(label);
-  if (workloadUid || spec) return pods;
+  const revision = metadata.labels?.[WORKLOAD_REVISION_LABEL] ?? '';
+  if (owner === undefined || owner.kind === 'Deployment') return readReplicaSet(revision, context);
+  const { pods } = await listRevisionPods(ports, { namespace, revision, workloadUid: owner.uid }, signal);
+  const { history = new PodHistory(), knownSinceMs } = ports.podHistories?.read(namespace, owner.uid) ?? {};
+  // Only in a fleet do pods end all the time, and sooner if their match fails.
+  const mayBeFleet = (): boolean => {
+    const workload = ports.stores?.gameDeployments.in(namespace).getByUid(owner.uid);
+    return workload === undefined || workload.spec.fleet !== undefined;
+  };
+  const isLimited = knownSinceMs !== undefined && owner.kind === 'GameDeployment' && mayBeFleet();
+  return { pods: history.list(revision, pods, ports.nowMs()), ...(isLimited && { knownSinceMs }) };
+}
+
+/** No cache has the pods of Deployments, but their names begin with that of their ReplicaSet. */
+async function readReplicaSet(label: string, context: ProviderContext): Promise<Omit<Canary, 'awaitedAtMs'>> {
+  const { ports, run, signal } = context;
+  const { namespace } = run;
+  const read = async (name: string) => {
+    const { pods, spec } = await listRevisionPods(ports, { namespace, revision: name }, signal);
+    const pattern = name.length < MAX_PREFIX_LENGTH ? podNamesOf('ReplicaSet', { name }) : undefined;
+    return spec && { pods: pods.map((pod) => toCanaryPod(pod, ports.nowMs())), pattern };
+  };
+  const found = await read(label);
+  if (found) return found;
   // The label has only the end of a ReplicaSet's name, if that is long.
   const { items } = await ports.client.list(replicaSets, { namespace, mayBeStale: true, signal });
   const name = items.map((set) => set.metadata.name).find((each) => revisionLabelValue(each) === label);
-  return name === undefined ? [] : (await list(name)).pods;
+  return (name === undefined ? undefined : await read(name)) ?? { pods: [] };
 }

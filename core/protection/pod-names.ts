@@ -4,7 +4,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 /** Generated names have no vowels, so `arena-redis` is no pod of the workload `arena`. */
 const GENERATED = '[^-aeiou]';
 /** The API server cuts a `generateName` to this length. */
-const MAX_PREFIX_LENGTH = 58;
+export const MAX_PREFIX_LENGTH = 58;
 const MAX_HASH_LENGTH = 10;
 
 /** A dot is the only special character that a name can have. */

@@ -244,9 +244,11 @@ test.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as const)(
     const web = await create(kind, 'names', { steps: [{ canaryReplicas: 2, hook, pause: {} }] });
     await web.setImage('web:2');
     await web.hasRun(1, 'Successful');
-    const updated = (await web.listPods()).filter((pod) => pod.spec.containers[0]?.image === 'web:2');
+    const pods = await web.listPods();
+    const updated = pods.filter((pod) => pod.spec.containers[0]?.image === 'web:2');
     expect(updated).toHaveLength(2);
-    expect(receiver.requests.map(({ body }) => body)).toEqual([updated.map(({ metadata }) => metadata.name).join('|')]);
+    const selects = (body: unknown) => pods.filter(({ metadata }) => new RegExp(`^(${body})$`).test(metadata.name));
+    expect(receiver.requests.map(({ body }) => selects(body))).toEqual([updated]);
   },
 );
 

@@ -2,6 +2,7 @@
 
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
+import { PodHistories } from '../../activities/hooks/pod-histories.ts';
 import { createHookResources } from '../../activities/hooks/resources.ts';
 import { isOwnedByPod } from '../../core/admission/removal-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -9,10 +10,11 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import { HOOK_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
-import { onLeader } from '../tasks.ts';
+import { onEveryReplica, onLeader } from '../tasks.ts';
 import { readTemporalOptions } from '../temporal/connection.ts';
 import { createHookRunController } from './controller.ts';
 import { measureDuringOutages } from './outage.ts';
+import { recordPodHistories } from './pod-histories.ts';
 import { reportUnansweredHooks } from './unanswered.ts';
 
 export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureContext): Feature {
@@ -23,6 +25,7 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
   const hookPorts = {
     ...withRejectedStatusEvents(ports),
     ...resources,
+    podHistories: new PodHistories(ports.stores, ports.nowMs),
     players: { query: ports.queryPlayers },
     providerPolicy: hooks.providerPolicy,
     defaultDialect: hooks.defaultDialect,
@@ -33,6 +36,7 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
     tasks: [
       onLeader('outage-hooks', () => measureDuringOutages(hookPorts, { isOutage, slots: slots.hooks })),
       onLeader('unanswered-hook-warnings', () => reportUnansweredHooks(ports)),
+      onEveryReplica('pod-histories', (signal) => recordPodHistories(ports.stores, hookPorts.podHistories, signal)),
     ],
     workers: () => [
       {

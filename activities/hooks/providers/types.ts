@@ -13,6 +13,7 @@ import type { QueryPlayers } from '../../players/types.ts';
 import type { Logger, Stores } from '../../ports.ts';
 import type { HookAgents } from '../http/agents.ts';
 import type { Logins } from '../logins.ts';
+import type { PodHistories } from '../pod-histories.ts';
 
 /**
  * - `value`: evaluated by the conditions. `displayValue` replaces it in the status; `note` extends the message.
@@ -87,6 +88,8 @@ export interface ProviderPorts extends Pick<GuardReader, 'guards'> {
   /** Without them, no pod has a workload. */
   stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'> &
     Partial<Pick<Stores, 'controllerRevisions' | 'hookRuns'>>;
+  /** Without them, a canary has only the pods that exist. */
+  podHistories?: Pick<PodHistories, 'read'>;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;

@@ -1,4 +1,5 @@
 /** The pods, the kubelets that run their processes, and the samples that a Prometheus has scraped from them. */
+import { PodHistory } from '../../../core/pods/history.ts';
 import { conditionOf, hasReadinessGate, isActive, isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import { READINESS_GATE } from '../../../core/well-known-keys.ts';
@@ -15,6 +16,7 @@ interface Process {
 export class Nodes {
   nowMs = EPOCH_MS;
   readonly pods = new Map<string, Pod>();
+  readonly history = new PodHistory();
   /** By image. */
   readonly versions = new Map<string, Version>();
   /** Pods that fail their probe whatever they run, like a zone that is closed for maintenance. */
@@ -46,6 +48,7 @@ export class Nodes {
     const created = { uid: `uid-${resourceVersion}`, generation: 1, creationTimestamp: formatRfc3339(this.nowMs) };
     const metadata = { ...created, ...pod.metadata, resourceVersion };
     this.pods.set(metadata.name, { ...pod, metadata, spec: { ...pod.spec, nodeName: 'node-1' } });
+    this.history.record(this.pods.get(metadata.name)!, this.nowMs);
     if (before === undefined || this.versionOf(before) !== this.versionOf(pod)) this.onGiven(this.versionOf(pod));
   }
 
@@ -73,6 +76,7 @@ export class Nodes {
       process.stopsAtMs ??= this.nowMs + this.#stopMs;
     const isStopped = process === undefined || this.nowMs >= (process.stopsAtMs ?? Number.POSITIVE_INFINITY);
     if (isStopped && isTerminating(pod)) {
+      this.history.record(pod, this.nowMs);
       this.pods.delete(name);
       this.#processes.delete(name);
     } else if (isStopped) this.#start(pod, 143);

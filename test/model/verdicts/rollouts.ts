@@ -5,8 +5,6 @@ import { resolveMetricRules } from '../../../core/hooks/metric-defaults.ts';
 import { applyMeasurement } from '../../../core/hooks/metric-result.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { findCrash, findLatestCrash } from '../../../core/pods/crash.ts';
-import { toCanaryPod } from '../../../core/pods/in-place/running-since.ts';
-import { isActive } from '../../../core/pods/predicates.ts';
 import { applySupersede } from '../../../core/rollout/events.ts';
 import type { RolloutStart } from '../../../core/rollout/state.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
@@ -102,8 +100,8 @@ export class Rollouts {
   #measure(run: Measuring): void {
     const { metric } = this.#draw;
     const { nowMs, samples } = this.#nodes;
-    const canary = this.#canary.filter(isActive).map((pod) => toCanaryPod(pod, run.createdAtMs, nowMs));
-    const live = resolveLiveArguments(metric.provider, WINDOW, canary, nowMs);
+    const pods = this.#nodes.history.list(this.current!.state.toRevision, this.#canary, nowMs);
+    const live = resolveLiveArguments(metric.provider, WINDOW, { pods, awaitedAtMs: run.createdAtMs }, nowMs);
     if ('waitsFor' in live) return;
     const [names, fromMs] = [live.args.get('CanaryPods')!.split('|'), 1000 * Number(live.args.get('From'))];
     const selected = samples.filter(({ pod, atMs }) => names.includes(pod) && atMs >= fromMs);
