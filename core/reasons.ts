@@ -84,6 +84,7 @@ export const BLOCKER_REASONS = {
   CanaryLost: WAIT,
   CanaryMissing: { ...FAILURE, isFromSpec: true, label: 'No canary' },
   ClaimPolicyMissing: DEGRADED,
+  NoSeats: { ...RETRIED, degrades: true },
   Prewarming: { ...WAIT, stopsClock: true },
   PrewarmFailed: { ...DEGRADED, stopsClock: true, verbs: ['retry'] },
   ProgressDeadlineExceeded: { ...FAILURE, label: 'Past deadline' },

@@ -40,6 +40,22 @@ export const fleetSchema = z
         'Number of matches that one pod can host. A claimed pod with room is taken before a free one, unless it is ' +
           'outdated or its node is leaving. By default a claim takes the whole pod.',
       ),
+    freeSeats: z
+      .object({
+        min: count.min(1).describe('Number of seats.'),
+        counter: z.string().min(1).max(63).optional().describe('The counter whose room is the seats.'),
+        list: z
+          .string()
+          .min(1)
+          .max(63)
+          .optional()
+          .describe('The list whose room is the seats. Without either, a seat is a claim.'),
+      })
+      .optional()
+      .describe(
+        'Keeps seats free, by running more unclaimed pods than `replicas`, unless that is 0. Seats on claimed pods count, ' +
+          'unless those are outdated, leaving, unready or closed.',
+      ),
     agonesSdk: z
       .boolean()
       .optional()
@@ -60,6 +76,7 @@ const podCounts = {
 
 export const fleetStatusSchema = z.object({
   ...podCounts,
+  replicas: count.optional().describe('With `freeSeats`, the number that takes the place of `spec.replicas`.'),
   reserved: count
     .optional()
     .describe('How many of the claimed pods are reserved by their games, are available and count toward `replicas`.'),
@@ -93,7 +110,27 @@ const NO_STRATEGY = '!has(self.fleet) || !has(self.updateStrategy)';
 const HAS_SDK = 'has(self.fleet.agonesSdk) && self.fleet.agonesSdk';
 const SDK_UPDATE_TYPES = ['RollingUpdate', 'OnDelete'];
 
+const NO_SEATS = '!has(self.fleet) || !has(self.fleet.freeSeats)';
+
+const namesSeats = (field: 'counter' | 'list'): Rule<FleetFields> => ({
+  cel: `${NO_SEATS} || !has(self.fleet.freeSeats.${field}) || (has(self.fleet.${field}s) && self.fleet.freeSeats.${field} in self.fleet.${field}s)`,
+  message: `The ${field} must be declared in fleet.${field}s.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.fleet.freeSeats.${field}`,
+  isValid: ({ fleet }) =>
+    fleet?.freeSeats?.[field] === undefined || Object.hasOwn(fleet[`${field}s`] ?? {}, fleet.freeSeats[field]),
+});
+
 export const fleetRules: Rule<FleetFields>[] = [
+  namesSeats('counter'),
+  namesSeats('list'),
+  {
+    cel: `${NO_SEATS} || !has(self.fleet.freeSeats.counter) || !has(self.fleet.freeSeats.list)`,
+    message: 'Seats are either a counter or a list.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.fleet.freeSeats',
+    isValid: ({ fleet }) => fleet?.freeSeats?.counter === undefined || fleet.freeSeats.list === undefined,
+  },
   {
     cel: '!has(self.fleet) || !has(self.fleet.claimSeconds) || has(self.players) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))',
     message: 'claimSeconds needs preDeleteUpdateStrategy.hook or players, which tells whether the match is over.',

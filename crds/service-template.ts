@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { labelMap } from './label.ts';
-import { dnsLabel, listByKey, portNumber } from './primitives.ts';
+import { count, dnsLabel, listByKey, portNumber } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const text = z.string().max(253);
@@ -69,6 +69,12 @@ const templateSchema = withRules(
       .describe(
         'Lets the Services share one load balancer. Each `port` is replaced by a number from this range that no other ' +
           'server of the namespace has. Equal ports get the same number. A Service keeps its numbers if the range changes.',
+      ),
+    warmUpSeconds: count
+      .optional()
+      .describe(
+        'How long a fleet waits after a new address before it offers the server. Defaults to 180 for a balancer that has ' +
+          'only a host name, as on AWS, and otherwise to 0.',
       ),
     whenScaled: z
       .enum(['Delete', 'Retain'])

@@ -48,7 +48,7 @@ it.each<[string, object[], HostPorts, HostPorts, boolean]>([
   const sidecar = new Sidecar(settings, { ...readFiles(), status: pod.status }, unreachable);
   expect(sidecar.isStarted).toBe(!isOnNode);
 
-  Object.assign(pod.metadata.annotations!, planAddress({ pod, node }));
+  Object.assign(pod.metadata.annotations!, planAddress({ nowMs: 0, pod, node }));
   sidecar.tick(readFiles());
   const addresses = isOnNode ? [NODE_IP, POD_IP] : [POD_IP];
   const ports = Object.entries({ ...wanted, voice: 5000 }).map(([name, port]) => ({ name, port }));
@@ -66,7 +66,7 @@ it('a server with a Service starts only with its address, and stays started with
   const unreachable = { patch: () => Promise.reject(new Error('closed')), nowMs: () => 0, log: () => {} };
   const sidecar = new Sidecar(settings, structuredClone(pod), unreachable);
   const deliver = (service: Service): boolean => {
-    const merged = { ...pod.metadata.annotations, ...planAddress({ pod, node, workload, service }) };
+    const merged = { ...pod.metadata.annotations, ...planAddress({ nowMs: 0, pod, node, workload, service }) };
     pod.metadata.annotations = JSON.parse(JSON.stringify(merged, (_, value) => value ?? undefined));
     sidecar.tick(structuredClone(pod));
     return sidecar.isStarted;

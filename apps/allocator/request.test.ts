@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { countRoom, listClaimIds, type NewClaim } from '../../core/claims/matches.ts';
+import { VALUES_ANNOTATION } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
 import { toClaimId } from '../agones-protocol/ids.ts';
@@ -45,6 +46,7 @@ test.each<[object | string, number, string]>([
   [{ lists: { rooms: { addValues: ['a', 'b'] } } }, 12, 'lists.rooms.addValues'],
   [{ lists: { rooms: { capacity: 0 } } }, 12, 'lists.rooms.capacity'],
   [{ lists: { rooms: { deleteValues: ['a'] } } }, 12, 'lists.rooms.deleteValues'],
+  [{ multiClusterSetting: { enabled: true, policySelector: {} } }, 12, 'multiClusterSetting.enabled is not supported'],
   [{ priorities: [{ type: 'Counter' }] }, 3, 'priorities[0].key'],
 ])('refuses by field (%#)', (body, code, text) => {
   expect(() => read(body)).toThrow(expect.objectContaining({ code, rawMessage: expect.stringContaining(text) }));
@@ -111,4 +113,25 @@ test.each<[string, object, number[]]>([
 ])('selects a free, a used and a reserved pod by %s', (_, body, indexes) => {
   const { selectors = [] } = read(body);
   expect(CANDIDATES.map((candidate) => selectors.findIndex(({ matches }) => matches(candidate)))).toEqual(indexes);
+});
+
+test.each<[object, boolean]>([
+  [{ counters: { seats: { action: 'Increment', amount: 1 } } }, true],
+  [{ counters: { seats: { action: 'Increment', amount: 2 } } }, false],
+  [{ counters: { seats: { action: 'Increment', amount: 2, capacity: 9 } } }, true],
+  [{ counters: { seats: { action: 'Decrement', amount: 9 } } }, true],
+  [{ lists: { party: { addValues: ['cy'] } } }, false],
+  [{ lists: { party: { addValues: ['ann'] } } }, true],
+  [{ lists: { party: { addValues: ['ann', 'cy'] } } }, false],
+  [{ lists: { party: { addValues: ['cy'], deleteValues: ['bob'] } } }, true],
+  [{ lists: { party: { addValues: ['cy'], capacity: 3 } } }, true],
+])('%j finds room on a server with one seat and a full party: %s', (body, hasRoom) => {
+  const values = {
+    counters: { seats: { count: 7, capacity: 8 } },
+    lists: { party: { capacity: 2, values: ['ann', 'bob'] } },
+  };
+  const pod = aFreePod('r1')
+    .annotated({ [VALUES_ANNOTATION]: JSON.stringify(values) })
+    .build();
+  expect(read(body).selectors![0]!.matches({ pod, reserved: [], claims: 0, room: 1, isJoin: false })).toBe(hasRoom);
 });

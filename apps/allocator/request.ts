@@ -31,6 +31,9 @@ export function readAllocation(
   idempotencyKey: string | undefined,
   { idKey, listName }: ProtocolConfig,
 ): Allocation {
+  if (request.multiClusterSetting?.enabled)
+    throw unsupported('multiClusterSetting.enabled', "call the other cluster's allocator yourself");
+  const actions = readActions(request, listName);
   const metadata = request.metadata ?? request.metaPatch ?? create(MetadataSchema);
   const fromMetadata = [metadata.labels, metadata.annotations].find((each) => Object.hasOwn(each, idKey))?.[idKey];
   const givenId = readListValue(request, listName) || idempotencyKey || fromMetadata || undefined;
@@ -39,9 +42,9 @@ export function readAllocation(
     givenId,
     id,
     data: readData(metadata, request.metadata ? 'metadata' : 'metaPatch', id === givenId ? undefined : givenId),
-    actions: readActions(request, listName),
+    actions,
     spreadsNodes: request.scheduling === AllocationRequest_Scheduling.Distributed,
-    ...readSelectors(request, listName, metadata.labels),
+    ...readSelectors(request, listName, metadata.labels, actions),
     ...readPriorities(request, listName),
   };
 }

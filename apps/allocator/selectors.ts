@@ -3,7 +3,7 @@ import { create } from '@bufbuild/protobuf';
 import { viewMetadata } from '../../core/claims/agones-view.ts';
 import { listClaimIds } from '../../core/claims/matches.ts';
 import type { Candidate, Preferences, Selector } from '../../core/claims/pick.ts';
-import { entryOf } from '../../core/claims/values.ts';
+import { type Actions, entryOf } from '../../core/claims/values.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { GAME_SERVER_LABEL } from '../../core/well-known-keys.ts';
 import type { LabelSelectorRequirement, Pod } from '../../crds/kubernetes.ts';
@@ -17,7 +17,7 @@ import {
   type LabelExpression,
   type ListSelector,
 } from './generated/allocation_pb.ts';
-import { isWithin, readValueSelectors } from './values.ts';
+import { isWithin, readImpliedRoom, readValueSelectors } from './values.ts';
 
 type Test = (candidate: Candidate) => boolean;
 
@@ -36,6 +36,7 @@ export function readSelectors(
   request: AllocationRequest,
   listName: string,
   labels: Labels,
+  actions?: Actions,
 ): Pick<Preferences, 'selectors' | 'mayJoin'> & { worldLabels: Labels | undefined } {
   const selectors = listSelectors(request);
   if (selectors.length > MAX_SELECTORS)
@@ -50,6 +51,7 @@ export function readSelectors(
     const tests = [
       readLabels(selector, field),
       ...readValueSelectors(selector, field, listName),
+      ...readImpliedRoom(actions),
       ...(claimList ? [readMatchList(claimList)] : []),
     ];
     const hasState: Test = ({ claims }) => !mayJoin || claims > 0 === asksForUsed(selector);

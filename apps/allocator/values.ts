@@ -6,6 +6,7 @@ import {
   type Actions,
   countAvailable,
   entryOf,
+  hasRoomFor,
   mapEntries,
   readValues,
   type Values,
@@ -79,6 +80,10 @@ export function readValueSelectors(
   });
   return [...counters, ...lists];
 }
+
+/** Agones hands out a full server, and drops the seat. */
+export const readImpliedRoom = (actions: Actions | undefined): ((candidate: Candidate) => boolean)[] =>
+  actions === undefined ? [] : [(candidate) => hasRoomFor(valuesOf(candidate), actions)];
 
 function readCounterAction({ action, amount, capacity }: CounterAction, key: string): Actions['counters'][string] {
   const field = `counters[${quote(key)}]`;

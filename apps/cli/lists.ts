@@ -2,6 +2,7 @@
 
 import { REPLICA_FAILURE } from '../../core/deployment/outcome.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
+import { countDesired } from '../../core/kinds.ts';
 import { isFailure, readAttention } from '../../core/outcome/attention.ts';
 import { NO_STALE_STATUSES } from '../../core/outcome/stale-statuses.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
@@ -146,7 +147,7 @@ function renderDisks(disks: ComputeDisk[], { namespace, name }: ObjectQuery): Cl
 
 const workloadColumns: Columns<WorkloadView> = {
   NAME: ({ metadata }) => metadata.name,
-  DESIRED: ({ spec }) => String(spec.replicas ?? 1),
+  DESIRED: (workload) => String(countDesired(workload)),
   UPDATED: ({ status }) => formatUpdatedReplicas(status),
   READY: ({ status }) => String(status?.readyReplicas ?? 0),
   TOTAL: ({ status }) => String(status?.replicas ?? 0),

@@ -1,5 +1,6 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
+import { countDesired } from '../../core/kinds.ts';
 import { withoutAttention } from '../../core/outcome/attention.ts';
 import { readViewText } from '../../core/outcome/old-formats.ts';
 import { findWait, toSummary } from '../../core/outcome/waiting.ts';
@@ -184,7 +185,7 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
   const held = target === workload.status?.updateRevision ? (workload.status?.heldReplicas ?? 0) : 0;
-  const bar = formatProgressBar({ desired: Math.max(0, (workload.spec.replicas ?? 1) - held), updated, updatedReady });
+  const bar = formatProgressBar({ desired: Math.max(0, countDesired(workload) - held), updated, updatedReady });
   const all = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
   const listed = all.toSorted((left, right) => Number(left.name === target) - Number(right.name === target));
   const versions = getSummaryColumns(listed);

@@ -18,7 +18,7 @@ import {
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { type AddressInput, isPastStart, lacksAddress, planAddress } from '../pods/address.ts';
+import { type AddressInput, isPastStart, isWarmingUp, lacksAddress, planAddress } from '../pods/address.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { planReadyRecord } from '../pods/finished-helpers.ts';
 import { classifyContainers } from '../pods/game-containers.ts';
@@ -120,7 +120,7 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 function mayOffer(input: OfferInput): boolean {
   const { pod, workload, node, nowMs } = input;
   if (!offersPods(workload) || node === undefined || !isNodeReady(node) || awaitsPing(pod)) return false;
-  if (lacksAddress(input)) return false;
+  if (lacksAddress(input) || isWarmingUp(input, nowMs)) return false;
   const { minReadySeconds = 0 } = workload.spec;
   if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || mayHavePlayers(pod)) return false;
   const whySpent = findWhySpent(pod, {

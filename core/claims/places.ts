@@ -2,7 +2,7 @@
 
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { resolveReplicas } from '../kinds.ts';
+import { countDesired } from '../kinds.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { isActive, isNodeReady, revisionOf } from '../pods/predicates.ts';
@@ -24,7 +24,7 @@ export function needsRoom(workload: GameDeployment): boolean {
   const { fleet, updateStrategy, updateRevision, currentRevision } = status;
   if (spec.fleet === undefined || fleet === undefined || fleet.claimed < spec.fleet.maxPods) return false;
   const isUpdating = updateRevision !== currentRevision && !fleet.halted && findAbortedRevision(workload) === undefined;
-  return isUpdating && (updateStrategy?.partition ?? 0) < resolveReplicas(spec) && !isUpdateServing(workload);
+  return isUpdating && (updateStrategy?.partition ?? 0) < countDesired(workload) && !isUpdateServing(workload);
 }
 
 /** Whether this is the one pod that is left to empty then. The name decides, because it does not change with the claims. */

@@ -92,6 +92,23 @@ export function applyActions(values: Values, actions: Actions | undefined): Valu
   return { ...values, counters, lists };
 }
 
+/** Whether `applyActions` would keep all that the actions add. A value that a list has already needs no room. */
+export function hasRoomFor({ counters, lists }: Values, actions: Actions): boolean {
+  for (const [key, { change, capacity }] of Object.entries(actions.counters)) {
+    const counter = entryOf(counters, key);
+    if (counter && change > 0 && counter.count + change > (capacity ?? counter.capacity)) return false;
+  }
+  for (const [key, { add, remove, capacity }] of Object.entries(actions.lists)) {
+    const list = entryOf(lists, key);
+    const limit = capacity ?? list?.capacity ?? 0;
+    if (list === undefined || add.length === 0 || list.values.length + add.length <= limit) continue;
+    // A full server is the usual case, and every request tries it.
+    if (add.length === 1 && remove.length === 0 && !list.values.includes(add[0]!)) return false;
+    if (new Set([...list.values, ...add]).difference(new Set(remove)).size > limit) return false;
+  }
+  return true;
+}
+
 export const withCounts = (values: Values, counts: Record<string, number> = {}): Values => ({
   ...values,
   counters: mapEntries(values.counters, ({ count, capacity }, key) => ({

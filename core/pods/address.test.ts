@@ -24,15 +24,15 @@ describe('a pod that has not started', () => {
     ['a variable of an init container', { initContainers: [reader(PATH)] }],
   ])('gets its address with its node, and only once, if it reads %s', (_, fields) => {
     const pod = podWith(fields).phase('Pending');
-    expect(planAddress({ pod: pod.build() })).toBeUndefined();
-    expect(planAddress({ pod: pod.build(), node })).toEqual(WRITTEN);
-    expect(planAddress({ pod: pod.annotated(WRITTEN).build(), node })).toBeUndefined();
+    expect(planAddress({ nowMs: 0, pod: pod.build() })).toBeUndefined();
+    expect(planAddress({ nowMs: 0, pod: pod.build(), node })).toEqual(WRITTEN);
+    expect(planAddress({ nowMs: 0, pod: pod.annotated(WRITTEN).build(), node })).toBeUndefined();
   });
 
   it('gets no write if it reads only other fields', () => {
     const fields = { volumes: [file("metadata.annotations['other']")], containers: [reader('metadata.name')] };
-    expect(planAddress({ pod: podWith(fields).phase('Pending').build(), node })).toBeUndefined();
-    expect(planAddress({ pod: podWith(fields).build(), node })).toEqual(WRITTEN);
+    expect(planAddress({ nowMs: 0, pod: podWith(fields).phase('Pending').build(), node })).toBeUndefined();
+    expect(planAddress({ nowMs: 0, pod: podWith(fields).build(), node })).toEqual(WRITTEN);
   });
 });
 
@@ -40,8 +40,8 @@ it("gives a pod with a fixed hostPort its node's addresses only in a fleet, and 
   const ports = [{ name: 'game', containerPort: 7654, hostPort: 7777 }];
   const pod = aPod('r2').with(({ spec }) => Object.assign(spec.containers[0]!, { ports }));
   const workload = aWorkload({ fleet: { maxPods: 9 } });
-  expect(planAddress({ pod: pod.build(), node, workload: aWorkload() })).toBeUndefined();
-  const written = planAddress({ pod: pod.build(), node, workload })!;
+  expect(planAddress({ nowMs: 0, pod: pod.build(), node, workload: aWorkload() })).toBeUndefined();
+  const written = planAddress({ nowMs: 0, pod: pod.build(), node, workload })!;
   expect(written).toEqual({ [ADDRESS_ANNOTATION]: JSON.stringify({ ports: {}, addresses }) });
   const before = addressOf(pod.build());
   expect(addressOf(pod.annotated(written as Record<string, string>).build())).toEqual(before);

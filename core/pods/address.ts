@@ -2,7 +2,10 @@
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { fieldsOf } from '../util/plain-json.ts';
+import type { ServiceTemplate } from '../../crds/service-template.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { type Fields, fieldsOf, parseObject } from '../util/plain-json.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasAgonesSdk } from './agones-sdk.ts';
 import {
   ADDRESS_ANNOTATION,
@@ -50,7 +53,7 @@ function needsHostAddress(input: AddressInput): boolean {
   return isInFleet && listNamedPorts(pod).some(({ isOnNode }) => isOnNode);
 }
 
-const templateOf = ({ workload }: AddressInput): object | undefined =>
+const templateOf = ({ workload }: AddressInput): ServiceTemplate | undefined =>
   workload?.kind === 'PlayerGuard' ? undefined : workload?.spec?.serviceTemplate;
 
 /** After the removal of the template, a pod keeps the Service that it has. */
@@ -68,8 +71,33 @@ function formatServiceAddress(input: AddressInput): string | undefined {
 export const lacksAddress = (input: AddressInput): boolean =>
   templateOf(input) !== undefined && formatServiceAddress(input) === undefined;
 
+/** On a fleet's pod: when it got the address of a balancer that needs time to warm up. */
+export const ADDRESS_SINCE_ANNOTATION = 'holdfast.dev/address-since';
+
+const hostsOf = (address: string | undefined): Fields[] => itemsOf(parseObject(address)?.addresses);
+
+/** AWS names a balancer minutes before its targets take traffic. */
+function getWarmUpMs(input: AddressInput, address: string | undefined): number {
+  const { warmUpSeconds, spec } = templateOf(input) ?? {};
+  if (input.workload?.kind !== 'GameDeployment' || input.workload.spec.fleet === undefined) return 0;
+  const isNamedOnly = spec?.type === 'LoadBalancer' && hostsOf(address).every(({ type }) => type === 'ExternalDNS');
+  return address === undefined ? 0 : 1000 * (warmUpSeconds ?? (isNamedOnly ? 180 : 0));
+}
+
+/** A further port must not take the whole buffer out of service. */
+const startsWarmUp = (input: AddressInput, address: string | undefined): boolean =>
+  getWarmUpMs(input, address) > 0 &&
+  canonicalJson(hostsOf(address)) !== canonicalJson(hostsOf(input.pod.metadata.annotations?.[ADDRESS_ANNOTATION]));
+
+/** A pod that has its address without a time, as from an earlier release, does not wait. */
+export function isWarmingUp(input: AddressInput, nowMs: number): boolean {
+  const address = formatServiceAddress(input);
+  const sinceMs = parseTimestampMs(input.pod.metadata.annotations?.[ADDRESS_SINCE_ANNOTATION]);
+  return startsWarmUp(input, address) || nowMs < sinceMs + getWarmUpMs(input, address);
+}
+
 /** A write to a starting pod often conflicts, so only a pod that may be waiting for its address gets it that early. */
-export function planAddress(input: AddressInput): Record<string, string | null> | undefined {
+export function planAddress(input: AddressInput & { nowMs: number }): Record<string, string | null> | undefined {
   const { pod, node } = input;
   if (node === undefined || !isActive(pod)) return undefined;
   const { annotations = {} } = pod.metadata;
@@ -79,6 +107,7 @@ export function planAddress(input: AddressInput): Record<string, string | null> 
   const changes = {
     ...((isLost || address !== undefined) &&
       address !== annotations[ADDRESS_ANNOTATION] && { [ADDRESS_ANNOTATION]: address ?? null }),
+    ...(startsWarmUp(input, formatServiceAddress(input)) && { [ADDRESS_SINCE_ANNOTATION]: formatRfc3339(input.nowMs) }),
     ...(awaits !== awaitsAddress(pod) && { [AWAITS_ADDRESS_ANNOTATION]: awaits ? 'true' : null }),
   };
   return Object.keys(changes).length > 0 && (isPastStart(pod) || readsAddress(pod)) ? changes : undefined;

@@ -40,12 +40,6 @@ const offered = sync(fresh, ready);
 it.each<[string, Service, number, object]>([
   ['an IP', ready, 7003, { type: 'ExternalIP', address: BALANCER_IP }],
   [
-    'a hostname',
-    withIngress(pending, { hostname: 'lb.example' }),
-    7003,
-    { type: 'ExternalDNS', address: 'lb.example' },
-  ],
-  [
     'a node port',
     {
       ...pending,
@@ -91,4 +85,28 @@ it('after the removal of the template, keeps an address, gives no new one and en
   expect(sync(offered, ready, removed)).toEqual(offered);
   expect(readAddress(sync(fresh, ready, removed))).toBeUndefined();
   expect(awaitsAddress(sync(sync(offered, pending), pending, removed))).toBe(false);
+});
+
+const named = withIngress(pending, { hostname: 'lb.example' });
+
+it.each<[string, Service, number | undefined, number]>([
+  ['a host name', named, undefined, 180],
+  ['an IP and warmUpSeconds', ready, 20, 20],
+])(
+  'with %s, publishes the address at once, and offers the pod after the wait',
+  (_, service, warmUpSeconds, seconds) => {
+    const slow = aWorkload({ ...workload.spec, serviceTemplate: { ...OWN_BALANCER, warmUpSeconds } });
+    const after = (pod: Pod, ms: number): Pod => sync(pod, service, { workload: slow, nowMs: NOW + ms });
+    const waiting = after(after(fresh, 0), seconds * 1000 - 1);
+    expect([isOffered(waiting), addressOf(waiting)?.ports]).toEqual([false, { game: 7003 }]);
+    expect(isOffered(after(waiting, seconds * 1000))).toBe(true);
+  },
+);
+
+it('keeps an offer that was made without a wait, but waits for another balancer', () => {
+  const eager = aWorkload({ ...workload.spec, serviceTemplate: { ...OWN_BALANCER, warmUpSeconds: 0 } });
+  const pod = sync(fresh, named, { workload: eager });
+  expect([isOffered(pod), addressOf(pod)?.addresses]).toEqual([true, [{ type: 'ExternalDNS', address: 'lb.example' }]]);
+  expect(sync(pod, named)).toEqual(pod);
+  expect(isOffered(sync(pod, withIngress(pending, { hostname: 'other.example' })))).toBe(false);
 });

@@ -7,6 +7,7 @@ import { resolveReplicas } from '../kinds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { findPodsOutsideBuffer } from '../workload/plan/game-deployment/outside-buffer.ts';
+import { withSeatBuffer } from '../workload/plan/game-deployment/seat-buffer.ts';
 import type { Plan, PlanInput } from '../workload/plan/types.ts';
 
 type Input = PlanInput<GameWorkload>;
@@ -15,21 +16,21 @@ export const unclaimedOf = (pods: readonly Pod[]): Pod[] => pods.filter((pod) =>
 
 /** The number of unclaimed pods that the workload keeps. */
 export function countWantedPods(input: Input): number {
-  const { workload, pods } = input;
+  const { workload, pods } = withSeatBuffer(input);
   const room = (fleetOf(workload)?.maxPods ?? Number.POSITIVE_INFINITY) - pods.filter(isClaimed).length;
   return Math.max(0, Math.min(resolveReplicas(workload.spec) - countReservedPlaces(input), room));
 }
 
 export const countReservedPlaces = (input: Input): number =>
   fleetOf(input.workload) && input.pods.some(isReserved)
-    ? (findPodsOutsideBuffer(input as PlanInput)?.reservations.holders.size ?? 0)
+    ? (findPodsOutsideBuffer(withSeatBuffer(input as PlanInput))?.reservations.holders.size ?? 0)
     : 0;
 
 /** Every hook passes in a preview, but that of an expired claim passes only once its match is over. */
 export function withoutExpiry(workload: GameWorkload): GameWorkload {
   const fleet = fleetOf(workload);
   if (fleet === undefined) return workload;
-  return { ...workload, spec: { ...workload.spec, fleet: { maxPods: fleet.maxPods } } } as GameWorkload;
+  return { ...workload, spec: { ...workload.spec, fleet: { ...fleet, claimSeconds: undefined } } } as GameWorkload;
 }
 
 /** Returns the pod with the labels that the leader would give it. The planner's budget counts only offered pods. */
@@ -50,7 +51,9 @@ export function withOffer(pod: Pod, { workload, nodes }: Input, nowMs: number): 
 export function warnAboutClaims(live: GameWorkload | undefined, input: Input, plan: Plan): string[] {
   const { workload, pods, nowMs } = input;
   const [before, after] = [live && fleetOf(live), fleetOf(workload)];
-  const warnings = plan.blockers.filter(({ reason }) => reason === 'FleetFull').map(({ message }) => message);
+  const warnings = plan.blockers
+    .filter(({ reason }) => reason === 'FleetFull' || reason === 'NoSeats')
+    .map(({ message }) => message);
   if (before !== undefined && after === undefined)
     warnings.push('Without spec.fleet, no more pods can be claimed. Claimed pods stay until their claims end.');
   const expires = (pod: Pod): boolean => claimExpiresAtMs(pod, after) <= nowMs && claimExpiresAtMs(pod, before) > nowMs;

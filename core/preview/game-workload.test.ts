@@ -469,3 +469,9 @@ describe.each(['GameDeployment', 'GameStatefulSet'] as const)('%s', (kind) => {
     expect([listHooks(), listHooks({ replicas: 3 })]).toEqual([[], ['hand-over']]);
   });
 });
+
+test('freeSeats adds the servers that its seats need', () => {
+  const fleet = { maxPods: 9, claimsPerPod: 4 };
+  const edit = { fleet: { ...fleet, freeSeats: { min: 12 } } };
+  expect(totalsOf({ pods: 1, spec: { fleet }, edit })).toEqual({ create: 2 });
+});

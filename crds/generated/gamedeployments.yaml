@@ -114,6 +114,18 @@ spec:
                   message: progressDeadlineSeconds must be greater than minReadySeconds, or every update would exceed it.
                   reason: FieldValueInvalid
                   fieldPath: .progressDeadlineSeconds
+                - rule: "!has(self.fleet) || !has(self.fleet.freeSeats) || !has(self.fleet.freeSeats.counter) || (has(self.fleet.counters) && self.fleet.freeSeats.counter in self.fleet.counters)"
+                  message: The counter must be declared in fleet.counters.
+                  reason: FieldValueInvalid
+                  fieldPath: .fleet.freeSeats.counter
+                - rule: "!has(self.fleet) || !has(self.fleet.freeSeats) || !has(self.fleet.freeSeats.list) || (has(self.fleet.lists) && self.fleet.freeSeats.list in self.fleet.lists)"
+                  message: The list must be declared in fleet.lists.
+                  reason: FieldValueInvalid
+                  fieldPath: .fleet.freeSeats.list
+                - rule: "!has(self.fleet) || !has(self.fleet.freeSeats) || !has(self.fleet.freeSeats.counter) || !has(self.fleet.freeSeats.list)"
+                  message: Seats are either a counter or a list.
+                  reason: FieldValueInvalid
+                  fieldPath: .fleet.freeSeats
                 - rule: "!has(self.fleet) || !has(self.fleet.claimSeconds) || has(self.players) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))"
                   message: claimSeconds needs preDeleteUpdateStrategy.hook or players, which tells whether the match is over.
                   reason: FieldValueInvalid
@@ -329,6 +341,28 @@ spec:
                       minimum: 1
                       maximum: 200
                       format: int32
+                    freeSeats:
+                      description: Keeps seats free, by running more unclaimed pods than `replicas`, unless that is 0. Seats on claimed pods count, unless those are outdated, leaving, unready or closed.
+                      type: object
+                      required:
+                        - min
+                      properties:
+                        min:
+                          type: integer
+                          description: Number of seats.
+                          minimum: 1
+                          maximum: 2147483647
+                          format: int32
+                        counter:
+                          description: The counter whose room is the seats.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                        list:
+                          description: The list whose room is the seats. Without either, a seat is a claim.
+                          type: string
+                          minLength: 1
+                          maxLength: 63
                     agonesSdk:
                       description: Adds a sidecar that serves the Agones SDK to the game. A change starts a rollout.
                       type: boolean
@@ -647,6 +681,12 @@ spec:
                           minimum: 1
                           maximum: 65535
                           format: int32
+                    warmUpSeconds:
+                      description: How long a fleet waits after a new address before it offers the server. Defaults to 180 for a balancer that has only a host name, as on AWS, and otherwise to 0.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                     whenScaled:
                       description: Whether a GameStatefulSet keeps the Service of an ordinal that is scaled in or reserved. Defaults to `Delete`. A GameDeployment ignores it.
                       type: string
@@ -2054,6 +2094,12 @@ spec:
                     claimed:
                       type: integer
                       description: Number of claimed pods.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    replicas:
+                      description: With `freeSeats`, the number that takes the place of `spec.replicas`.
+                      type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32

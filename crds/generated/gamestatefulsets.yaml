@@ -493,6 +493,12 @@ spec:
                           minimum: 1
                           maximum: 65535
                           format: int32
+                    warmUpSeconds:
+                      description: How long a fleet waits after a new address before it offers the server. Defaults to 180 for a balancer that has only a host name, as on AWS, and otherwise to 0.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                     whenScaled:
                       description: Whether a GameStatefulSet keeps the Service of an ordinal that is scaled in or reserved. Defaults to `Delete`. A GameDeployment ignores it.
                       type: string

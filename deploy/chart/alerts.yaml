@@ -53,7 +53,7 @@ groups:
       # The waiting time includes that for a Release, so this rule and HoldfastPauseForgotten count from the end of that wait.
       - alert: HoldfastNeedsPerson
         expr: >-
-          max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|ReconcileFailed|RevisionRefused|NameTooLong|GateFailed|PostInplaceHookFailed|KilledAfterGracePeriod|SaveFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale|HostPortUnavailable|ClaimPolicyMissing|InPlaceNotPossible|HotPatchFailed|ResizeFailed|PausedByPrewarm|PrewarmFailed|CanaryMissing"})
+          max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|ReconcileFailed|RevisionRefused|NameTooLong|GateFailed|PostInplaceHookFailed|KilledAfterGracePeriod|SaveFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale|HostPortUnavailable|ClaimPolicyMissing|NoSeats|InPlaceNotPossible|HotPatchFailed|ResizeFailed|PausedByPrewarm|PrewarmFailed|CanaryMissing"})
           > 600
           unless on (kind, namespace, name) max_over_time(holdfast_workload_waiting_seconds{reason="PausedByRelease"}[10m])
         labels: { severity: warning }

@@ -1,7 +1,15 @@
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { podIndexes, type Stores } from '../../activities/ports.ts';
-import { CLAIM_LABEL, OPEN_LABEL, SHARED_CLAIM, SHARED_CLAIM_PREFIX, VALUES_ANNOTATION } from '../../crds/api.ts';
+import {
+  CLAIM_LABEL,
+  LEAVING_LABEL,
+  OPEN_LABEL,
+  OUTDATED_LABEL,
+  SHARED_CLAIM,
+  SHARED_CLAIM_PREFIX,
+  VALUES_ANNOTATION,
+} from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
@@ -58,13 +66,14 @@ test('sums the declared keys, and calls room available only where an allocation 
       using('claimed', 6, { ...shared, [OPEN_LABEL]: '2' }),
     ],
     ...[using('claimed', 1, { ...shared, [OPEN_LABEL]: '1' }), using('claimed', 1, shared)],
+    ...[using('claimed', 1, { [OUTDATED_LABEL]: 'true' }), using('claimed', 1, { [LEAVING_LABEL]: 'true' })],
   ].map((each) => each.build());
   const fleet = aWorkload({ fleet: { maxPods: 9, counters: { rooms: {} }, lists: { rooms: {} } } });
   const lines = await scrape(fleet, pods, 'holdfast_fleet_values');
   expect(lines.map((line) => line.replace('default lobby ', ''))).toEqual([
-    ...['available 3', 'capacity 32', 'count 15'].map((sum) => `counter rooms claimed ${sum}`),
+    ...['available 3', 'capacity 48', 'count 17'].map((sum) => `counter rooms claimed ${sum}`),
     ...['available 8', 'capacity 8', 'count 0'].map((sum) => `counter rooms free ${sum}`),
-    ...['available 4', 'capacity 12', 'count 4'].map((sum) => `list rooms claimed ${sum}`),
+    ...['available 4', 'capacity 18', 'count 6'].map((sum) => `list rooms claimed ${sum}`),
     ...['available 2', 'capacity 3', 'count 1'].map((sum) => `list rooms free ${sum}`),
   ]);
   expect(await scrape(fleet, [], 'holdfast_fleet_values')).toContain('default lobby list rooms claimed available 0');

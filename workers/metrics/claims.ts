@@ -2,8 +2,7 @@
 import type { Registry } from 'prom-client';
 import { listControlled, type Stores } from '../../activities/ports.ts';
 import { isClaimed, isFree, isReserved } from '../../core/claims/claim.ts';
-import { takesJoins } from '../../core/claims/joins.ts';
-import { countRoom } from '../../core/claims/matches.ts';
+import { offersSeats } from '../../core/claims/seats.ts';
 import { type Counter, countAvailable, entryOf, type List, readValues } from '../../core/claims/values.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
@@ -44,9 +43,6 @@ function sample({ metadata, spec, status }: GameDeployment, stores: Stores): Sam
   ]);
 }
 
-/** An autoscaler must not count on room that no allocation can take. */
-const takesAllocations = (pod: Pod): boolean => countRoom(pod) > 0 || takesJoins(pod);
-
 function sumValues(pods: Pod[], field: 'counters' | 'lists', key: string): Record<string, number> {
   const sums = { count: 0, capacity: 0, available: 0 };
   for (const pod of pods) {
@@ -55,7 +51,7 @@ function sumValues(pods: Pod[], field: 'counters' | 'lists', key: string): Recor
     const room = countAvailable(entry);
     sums.count += entry.capacity - room;
     sums.capacity += entry.capacity;
-    if (room > 0 && takesAllocations(pod)) sums.available += room;
+    if (room > 0 && offersSeats(pod)) sums.available += room;
   }
   return sums;
 }

@@ -5,6 +5,7 @@
 import { listControlled, type Ports, type Stores } from '../../activities/ports.ts';
 import { fleetOf, isClaimed, isReserved, isRetired } from '../../core/claims/claim.ts';
 import { isOutdated } from '../../core/claims/places.ts';
+import { countSeatServers } from '../../core/claims/seats.ts';
 import { resolveReplicas } from '../../core/kinds.ts';
 import { findLeavingTaints, hasUntoleratedTaint } from '../../core/pods/node-taints.ts';
 import { isActive, isNodeReady, isScheduled, isTerminating } from '../../core/pods/predicates.ts';
@@ -87,7 +88,8 @@ function isShort(fleet: GameWorkload, pods: readonly Pod[], nodes: Stores['nodes
     isReserved(pod) ? fleet.kind === 'GameDeployment' && !isOutdated(pod, fleet) : !isClaimed(pod) && !isRetired(pod);
   const buffer = pods.filter((pod) => isActive(pod) && holdsPlace(pod) && isOnStayingNode(fleet, pod, nodes));
   const existing = pods.filter((pod) => isActive(pod) || isTerminating(pod));
-  return buffer.length < resolveReplicas(fleet.spec) && existing.length < maxPods;
+  const forSeats = fleet.kind === 'GameDeployment' ? countSeatServers(fleet, pods) : 0;
+  return buffer.length < Math.max(resolveReplicas(fleet.spec), forSeats) && existing.length < maxPods;
 }
 
 /** Neither lost nor leaving, as in core/workload/plan/game-deployment/outside-buffer.ts. A stale cache may only lack the node. */

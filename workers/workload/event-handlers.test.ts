@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { MOVE_ANNOTATION, RESUME_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { aClaimedPod, withRooms } from '../../test/support/fixtures/claims.ts';
 import { EventHandlerFixture, hookRun, lobby, node, pod } from '../../test/support/fixtures/event-handlers.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 
@@ -274,4 +275,17 @@ describe('events of related objects', () => {
     fixture.put('nodes', node('Unknown'));
     expect(fixture.takeRequests()).toEqual([{ key: LOBBY, reason: 'node' }]);
   });
+});
+
+test('a change of seats is a request only if it changes the buffer', () => {
+  const fleet = { maxPods: 9, counters: { rooms: { capacity: 8 } }, freeSeats: { min: 12, counter: 'rooms' } };
+  fixture.put('gameDeployments', { ...lobby(), spec: { ...lobby().spec, fleet } } as KubernetesObject);
+  const server = aClaimedPod('r1').build();
+  const requestsAt = (count: number): number => {
+    const metadata = { ...pod().metadata, labels: server.metadata.labels, annotations: withRooms(count) };
+    fixture.put('pods', { ...server, metadata });
+    return fixture.takeRequests().length;
+  };
+  requestsAt(1);
+  expect([2, 4, 5, 6, 3].map(requestsAt)).toEqual([0, 0, 1, 0, 1]);
 });

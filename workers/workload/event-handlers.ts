@@ -1,6 +1,6 @@
 /** Maps store events to work queue keys. The work queue decides when each request is sent. */
 
-import { NODE_INDEX, type Stores } from '../../activities/ports.ts';
+import { listControlled, NODE_INDEX, type Stores } from '../../activities/ports.ts';
 import {
   getCachedOwner,
   listCachedWorkloads,
@@ -11,10 +11,11 @@ import {
 } from '../../activities/workload/kinds.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { offersPods } from '../../core/claims/offer.ts';
+import { countSeatServers, countSeats } from '../../core/claims/seats.ts';
 import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { describeUnschedulableJob } from '../../core/hooks/unschedulable.ts';
-import { isGameStatefulSet } from '../../core/kinds.ts';
+import { isGameStatefulSet, resolveReplicas } from '../../core/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
@@ -110,6 +111,7 @@ const isReconciling = (workload: GameWorkload): boolean =>
 
 /** A pod without a controller concerns every workload that could adopt it or needs its name. */
 function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>): void {
+  onSeatChange(queue, stores, change);
   if (!hasChanged(change, podProjection) || isRoutinePlay(stores, change)) return;
   const { object } = change;
   const previousOwner = change.kind === 'modified' ? ownerKey(change.previous) : undefined;
@@ -119,6 +121,20 @@ function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>
   const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
   const eventClass = classifyPodChange(stores, change);
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', eventClass);
+}
+
+/** Seats change all the time, and only those that change the buffer are worth a request. */
+function onSeatChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>): void {
+  const { object } = change;
+  const owner = getCachedOwner(stores, object);
+  if (change.kind !== 'modified' || !offersPods(owner) || owner.spec.fleet?.freeSeats === undefined) return;
+  if (!hasChanged(change, (pod) => countSeats(pod, owner.spec.fleet!))) return;
+  const others = listControlled(stores.pods, owner).filter(({ metadata }) => metadata.uid !== object.metadata.uid);
+  const countWith = (pod: Pod): number =>
+    Math.max(resolveReplicas(owner.spec) - 1, countSeatServers(owner, [...others, pod]));
+  const growth = countWith(object) - countWith(change.previous);
+  if (growth !== 0)
+    queue.enqueue(workloadKey(owner), 'pods', growth > 0 ? classifyNewWork(stores, object) : 'recurring');
 }
 
 /** The status does not always show that the workflow backs off, so an eviction wakes it in any case. Its own deletions are no evictions. */

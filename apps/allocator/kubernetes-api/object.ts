@@ -3,7 +3,7 @@ import { fromJson, type JsonValue } from '@bufbuild/protobuf';
 import { ALLOCATION_API } from '../../../core/installation/allocator.ts';
 import { type Fields, fieldsOf, isFields } from '../../../core/util/plain-json.ts';
 import { decode, type KeyCheck, readMessage } from '../../agones-protocol/json.ts';
-import { invalid, unsupported } from '../../agones-protocol/refusals.ts';
+import { invalid } from '../../agones-protocol/refusals.ts';
 import {
   type AllocationRequest,
   AllocationRequestSchema,
@@ -55,10 +55,12 @@ export function toObjectPath(path: string): string {
 
 /** @throws ConnectError that names a field of the request. */
 export function readSpec(spec: Fields, namespace: string): AllocationRequest {
-  const { multiClusterSetting, ...rest } = spec;
-  if (fieldsOf(multiClusterSetting).enabled)
-    throw unsupported('multiClusterSetting.enabled', "call the other cluster's allocator yourself");
-  const entries = Object.entries(rest).map(([key, value]) => [RENAMED.get(key) ?? key, value]);
+  // Clients also send an empty `policySelector`, which the request lacks.
+  const multiClusterSetting = { enabled: Boolean(fieldsOf(spec.multiClusterSetting).enabled) };
+  const entries = Object.entries({ ...spec, multiClusterSetting }).map(([key, value]) => [
+    RENAMED.get(key) ?? key,
+    value,
+  ]);
   return readMessage(AllocationRequestSchema, { ...Object.fromEntries(entries), namespace }, checkStrictly);
 }
 

@@ -1,6 +1,7 @@
 /** Sums up a workload in one row. */
 
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
+import { countDesired } from '../../../core/kinds.ts';
 import { chooseAttention } from '../../../core/outcome/attention.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { listImages } from '../../../core/pods/images.ts';
@@ -38,7 +39,7 @@ export function toWorkloadRow(rollout: Rollout): Row {
 const describePosition = (step: number, count: number): string => (step < count ? `Step ${step}` : 'Final update');
 
 function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): ProgressCount {
-  const total = spec.replicas ?? 1;
+  const total = countDesired({ spec, status });
   const isUpdating = open === undefined ? status.traffic?.isHandingOver : !open.isAborted;
   if (!isUpdating) return { done: status.readyReplicas ?? 0, total, unit: 'ready' };
   return { done: outcome.pods?.updatedReady ?? 0, total: outcome.pods?.desired ?? total, unit: 'updated' };

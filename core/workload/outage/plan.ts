@@ -12,6 +12,7 @@ import { effectiveSplit, type PodSplit, partitionAt, splitOf } from '../../rollo
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
+import { withSeatBuffer } from '../plan/game-deployment/seat-buffer.ts';
 import { getSpecPartition, resolvePartition, sizesCanary } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
 import { allowsSurge } from '../plan/volume-wait.ts';
@@ -30,7 +31,7 @@ export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Pl
   const { status = {} } = input.workload;
   const stableRevision = status.canary?.revision ?? status.currentRevision ?? '';
   const { updateRevision = stableRevision } = status;
-  const { split, maxUpdated } = recoverLimits(input.workload);
+  const { split, maxUpdated } = recoverLimits(withSeatBuffer({ ...input, allowance: null }).workload);
   const result = plan({
     ...input,
     workload: withoutSurgeAndPause(input.workload),

@@ -2,6 +2,7 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { isConfigChanging } from '../../config-maps/template.ts';
+import { countDesired } from '../../kinds.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../../outcome/outcome.ts';
 import { findWait, toSummary } from '../../outcome/waiting.ts';
 import { countHeldReplicas } from '../../pods/held-ordinals.ts';
@@ -21,7 +22,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { reason = '', message = '' } = condition;
   const { updatedReplicas: updated = 0, updatedReadyReplicas: updatedReady = 0 } = status;
   const held = countHeldReplicas(workload);
-  const pods = { desired: Math.max(0, (spec.replicas ?? 1) - held), updated, updatedReady };
+  const pods = { desired: Math.max(0, countDesired(workload) - held), updated, updatedReady };
   const isFromSpec = factsOf(reason).isFromSpec || (reason === 'PausedByUser' && spec.updateStrategy?.paused === true);
   const text = findWait(status.waiting, condition.type)?.summary ?? toSummary(message);
   const details = { reason, message: text, pods, isFromSpec };

@@ -11,6 +11,12 @@ const STEPS = 'spec.updateStrategy.canary.steps';
 const RISING = { updateStrategy: { canary: { steps: [{ partition: 1 }, { partition: 2 }] } } };
 const BARE = { updateStrategy: { canary: { steps: [{ pause: null }, { partition: 0, pause: null }] } } };
 
+const behind = (protocol: 'TCP' | 'UDP', readinessProbe?: object): GameWorkload =>
+  aWorkload({
+    serviceTemplate: { spec: { type: 'NodePort', ports: [{ name: 'game', port: 7777, protocol }] } },
+    template: { spec: { containers: [{ name: 'game', readinessProbe }] } },
+  });
+
 const installedByHelm = (workload: GameWorkload): GameWorkload => ({
   ...workload,
   metadata: { ...workload.metadata, annotations: { 'meta.helm.sh/release-name': 'game' } },
@@ -28,6 +34,9 @@ it.each<[string, GameWorkload, string[]]>([
   ['replicas above the limit', aGameStatefulSet({ replicas: 150_001 }), ['ReplicasLimited spec.replicas']],
   ['rising partitions', aWorkload(RISING), [`RisingPartition ${STEPS}[1].partition`]],
   ['rising partitions in a GameStatefulSet', aGameStatefulSet(RISING), [`RisingPartition ${STEPS}[1].partition`]],
+  ['a probe behind a UDP Service', behind('UDP', {}), ['UnreadyDropsUdp the']],
+  ['no probe behind a UDP Service', behind('UDP'), []],
+  ['a probe behind a TCP Service', behind('TCP', {}), []],
   ['pauses without a value', aWorkload(BARE), []],
   ['a pause that Helm could remove', installedByHelm(aWorkload(BARE)), [`BarePause ${STEPS}[1].pause`]],
 ])('%s', (_title, workload, want) => {

@@ -16,6 +16,7 @@ export const getSpecWarnings = (workload: GameWorkload): EventNote[] => [
   ...warnOfTooManyReplicas(workload),
   ...warnOfBackwardStep(workload),
   ...warnOfBarePause(workload),
+  ...warnOfUnreadyUdp(workload),
 ];
 
 /** The CRD rejects only two explicit zeros, because manifests that omit `maxSurge` are in use. */
@@ -52,4 +53,14 @@ function warnOfBarePause({ kind, metadata, spec }: GameWorkload): EventNote[] {
   if (index < 0 || metadata.annotations?.[HELM_RELEASE_ANNOTATION] === undefined) return [];
   const message = `${ROLLOUT_TARGETS[kind].paths.steps}[${index}].pause has no value, so a Helm upgrade without server-side apply can remove it; write "pause: {}"`;
   return [{ type: 'Warning', reason: 'BarePause', message }];
+}
+
+/** `publishNotReadyAddresses` does not keep an endpoint `serving`, and kube-proxy forgets the UDP flows of any other. */
+function warnOfUnreadyUdp({ spec }: GameWorkload): EventNote[] {
+  if (!spec.serviceTemplate?.spec.ports.some(({ protocol }) => protocol === 'UDP')) return [];
+  const probed = spec.template.spec.containers.find(({ readinessProbe }) => readinessProbe !== undefined);
+  if (probed === undefined && !spec.players?.leaveServices) return [];
+  const cause = probed ? `the readinessProbe of container ${probed.name}` : 'spec.players.leaveServices';
+  const message = `${cause} can make a server unready, and kube-proxy may then give its UDP players new source ports; remove it if the game knows its players by their ports`;
+  return [{ type: 'Warning', reason: 'UnreadyDropsUdp', message }];
 }

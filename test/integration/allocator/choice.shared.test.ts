@@ -1,5 +1,6 @@
 /** Which server a request for room or for a world gets. apps/allocator/selectors.test.ts has the variants. */
 import { expect, test } from 'vitest';
+import { isFree } from '../../../core/claims/claim.ts';
 import { OUTDATED_LABEL } from '../../../crds/api.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
@@ -66,4 +67,29 @@ test.each(STRATEGIES)('a full fleet updates one server at a time (%j)', async (u
   const [third, fourth] = await allocate(aSeatIn(name), aSeatIn(name));
   expect(fourth).toBe(third);
   expect((await cluster.get(`pod/${third}`)).spec.containers[0].image).toBe('game:2');
+});
+
+test('a fleet keeps its seats free, and does not count those of outdated servers', async () => {
+  const fleet = { maxPods: 9, counters: { rooms: { capacity: 4 } }, freeSeats: { min: 6, counter: 'rooms' } };
+  const take = (amount: number) => ({
+    ...usedOrFree('rooms', {}),
+    counters: { rooms: { action: 'Increment', amount } },
+  });
+  await apply('rooms', 1, fleet);
+  await untilFleet(cluster, 'rooms', { free: 2, replicas: 2 });
+  const [first, second] = await allocate(take(3), take(2));
+  expect((await listPods('rooms')).map(({ metadata }) => metadata.name)).toEqual(
+    expect.arrayContaining([first, second]),
+  );
+  expect(second).not.toBe(first);
+  await expect.poll(async () => (await listPods('rooms')).length).toBeGreaterThanOrEqual(3);
+
+  await apply('rooms', 1, fleet, 'game:2');
+  await expect.poll(() => listOutdated('rooms')).toHaveLength(2);
+  await expect
+    .poll(async () =>
+      (await listPods('rooms')).filter((pod) => isFree(pod) && pod.spec.containers[0]!.image === 'game:2'),
+    )
+    .toHaveLength(2);
+  expect((await cluster.get('gd/rooms')).spec.replicas).toBe(1);
 });

@@ -9,6 +9,7 @@ function fleet(name: string, set: Changes, wantPath: string, wantMessage?: strin
 }
 
 const SECONDS = 'spec.fleet.claimSeconds';
+const SEATS = 'spec.fleet.freeSeats';
 const PARTITION = 'spec.updateStrategy.partition';
 const STEPS = 'spec.updateStrategy.canary.steps';
 const LABELS = 'spec.template.metadata.labels';
@@ -23,6 +24,14 @@ const fleets: InvalidCase[] = [
     { [SECONDS]: 60, 'spec.preDeleteUpdateStrategy': { hook: { templateName: 'empty' }, causes: ['ScaleIn'] } },
     'spec.preDeleteUpdateStrategy.causes',
     'cannot be limited',
+  ),
+  fleet('seats in an unknown counter', { [SEATS]: { min: 1, counter: 'rooms' } }, `${SEATS}.counter`, 'declared'),
+  fleet('seats in an unknown list', { [SEATS]: { min: 1, list: 'b' }, 'spec.fleet.lists': { a: {} } }, `${SEATS}.list`),
+  fleet(
+    'two kinds of seats',
+    { [SEATS]: { min: 1, counter: 'a', list: 'a' }, 'spec.fleet.counters': { a: {} }, 'spec.fleet.lists': { a: {} } },
+    SEATS,
+    'either',
   ),
   fleet('an integer partition', { [PARTITION]: 1 }, PARTITION, 'percentage'),
   fleet('an integer step', { [STEPS]: [{ partition: '50%' }, { partition: 0 }] }, STEPS, 'percentage'),

@@ -99,19 +99,16 @@ describeWith([prerequisiteOf(PROMTOOL)], 'promtool', () => {
     },
   );
 
-  test.each([
-    ['reference/metrics.md', 'games', 'match', [100, 160]],
-    ['guides/match-servers.md', 'default', 'arena-match', [40, 0]],
-  ])('the query of free room in %s counts two replicas once', async (page, namespace, name, results) => {
-    const [expr] = /^.*holdfast_fleet_values{.*$/m.exec(readFileSync(join(ROOT, 'docs', page), 'utf8'))!;
-    const rooms = { namespace, name, type: 'counter', key: 'rooms' };
+  test('the query of free room counts two replicas once', async () => {
+    const [expr] = /^.*holdfast_fleet_values{.*$/m.exec(readFileSync(join(ROOT, 'docs/reference/metrics.md'), 'utf8'))!;
+    const rooms = { namespace: 'games', name: 'match', type: 'counter', key: 'rooms' };
     const series = [
       { labels: { ...rooms, state: 'free', measure: 'available' }, values: '40 40' },
       { labels: { ...rooms, state: 'claimed', measure: 'available' }, values: '60 120' },
       { labels: { ...rooms, state: 'claimed', measure: 'capacity' }, values: '800 800' },
       { labels: { ...rooms, type: 'list', state: 'claimed', measure: 'available' }, values: '500 500' },
     ].map((each) => ({ metric: 'holdfast_fleet_values', ...each }));
-    const expected = results.map((value, minute) => ({ expr, eval_time: `${minute}m`, exp_samples: [{ value }] }));
+    const expected = [100, 160].map((value, minute) => ({ expr, eval_time: `${minute}m`, exp_samples: [{ value }] }));
     const path = join(mkdtempSync(join(folder, 'case-')), 'test.yaml');
     const tests = [{ interval: '1m', input_series: toInput({ series }), promql_expr_test: expected }];
     writeFileSync(path, stringify({ tests }));

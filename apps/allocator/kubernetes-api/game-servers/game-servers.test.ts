@@ -41,6 +41,32 @@ test("a shared pod's claims are a list, and no pod's environment is shown", () =
   expect(JSON.stringify(server)).not.toContain('secret');
 });
 
+// The fields without a default in Quilkin's src/providers/k8s/agones.rs. It silently skips a server that lacks one.
+test.each([[[]], [[{ name: 'game', containerPort: 7777 }]]])(
+  'Quilkin can decode a server with the ports %j',
+  (ports) => {
+    const server = view(aClaimedPod('r1').with(({ spec }) => Object.assign(spec.containers[0]!, { ports })));
+    const [text, object] = [expect.any(String), expect.any(Object)];
+    expect(JSON.parse(JSON.stringify(server))).toMatchObject({
+      metadata: object,
+      spec: {
+        ports: ports.map(({ name }) => ({ name })),
+        health: object,
+        scheduling: 'Packed',
+        sdkServer: object,
+        template: object,
+      },
+      status: {
+        state: 'Allocated',
+        address: text,
+        addresses: expect.any(Array),
+        nodeName: text,
+        ports: ports.map(({ name }) => ({ name, port: 7777 })),
+      },
+    });
+  },
+);
+
 const SERVER = view(
   aClaimedPod('r1')
     .with(({ metadata }) => Object.assign(metadata, { name: 'arena-a' }))

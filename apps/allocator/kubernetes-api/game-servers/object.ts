@@ -48,6 +48,7 @@ export function toGameServer(pod: Pod, listName: string): GameServer {
     // Agones gives these fields defaults, so a typed client may require them.
     spec: {
       ...{ health: agonesHealthOf(pod) ?? { disabled: true }, scheduling: 'Packed', sdkServer: {} },
+      ports: reachable.ports.map(({ name }) => ({ name })),
       template: { spec: { containers } },
     },
     status: {

@@ -1,5 +1,6 @@
 /** The page of a GameDeployment, GameStatefulSet or Deployment. */
 
+import { countDesired } from '../../../../core/kinds.ts';
 import { revisionOf } from '../../../../core/pods/predicates.ts';
 import { listWorldsFor } from '../../../../core/pods/worlds.ts';
 import { describePulls } from '../../../../core/prewarm/progress.ts';
@@ -153,7 +154,7 @@ function listFacts(
     'Other images': describeOtherImages(findOtherImages(ownPods, itemsOf(entries), findRevision)).join('; '),
     ConfigMaps: describeConfig(rollout.workload),
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
-    Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
+    Replicas: `${status.readyReplicas ?? 0} ready of ${countDesired({ spec, status })}`,
     Held: describeHolds(rollout.workload),
     Traffic: status.traffic && describeTraffic(status.traffic),
     Online: spec.players && (players ? describePlayers(players) : 'Unknown'),

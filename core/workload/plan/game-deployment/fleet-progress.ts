@@ -1,6 +1,6 @@
 /** Judges a fleet. Some replacements are always starting while claims come, so the rules for a settled workload do not fit. */
 
-import { CLAIM_POLICY } from '../../../../crds/api.ts';
+import { CLAIM_POLICY, VALUES_ANNOTATION } from '../../../../crds/api.ts';
 import type { FleetStatus } from '../../../../crds/fleet.ts';
 import {
   claimExpiresAtMs,
@@ -11,6 +11,7 @@ import {
   isOffered,
   isReserved,
 } from '../../../claims/claim.ts';
+import { countSeats, offersSeats } from '../../../claims/seats.ts';
 import { findFleetSince } from '../../../claims/spent.ts';
 import {
   availableAtMs,
@@ -56,7 +57,8 @@ function countClaims(snapshot: DeploymentSnapshot): FleetStatus {
     .map((name) => ({ name, free: freeAt.get(name) ?? 0, claimed: claimedAt.get(name) ?? 0 }));
   const totals = { free: free.length, claimed: claimed.length };
   const reserved = holderViewsOf(snapshot).filter(({ isAvailable }) => isAvailable).length;
-  return { ...totals, ...(reserved > 0 && { reserved }), ...(revisions.length > 0 && { revisions }) };
+  const derived = snapshot.input.workload.spec.fleet?.freeSeats && { replicas: snapshot.asked.replicas };
+  return { ...totals, ...derived, ...(reserved > 0 && { reserved }), ...(revisions.length > 0 && { revisions }) };
 }
 
 const isStarting = (view: PodView): boolean =>
@@ -65,7 +67,7 @@ const isStarting = (view: PodView): boolean =>
   (describeContainerFailure(view.pod) ?? describeInitContainerFailure(view.pod)) === undefined;
 
 function getFleetBlockers(
-  { input, limits, asked, outsideBuffer, outside }: DeploymentSnapshot,
+  { input, active, limits, asked, outsideBuffer, outside }: DeploymentSnapshot,
   { claimed }: FleetStatus,
 ): Blocker[] {
   const { fleet } = input.workload.spec;
@@ -75,6 +77,15 @@ function getFleetBlockers(
     const problem = `The admission policy ${CLAIM_POLICY} or its binding is missing or not enforced, so nothing checks claims`;
     const message = `${problem}: \`holdfast install\` or the chart adds both.`;
     blockers.push({ reason: 'ClaimPolicyMissing', message });
+  }
+  // A rollout may be adding the seats.
+  const free =
+    fleet.freeSeats && input.updateRevision === input.stableRevision
+      ? active.filter(({ pod }) => isFree(pod) && offersSeats(pod))
+      : [];
+  if (free.length > 0 && free.every(({ pod }) => countSeats(pod, fleet) === 0)) {
+    const message = `No free server has a seat for spec.fleet.freeSeats: check the capacity in the annotation ${VALUES_ANNOTATION} of pod ${free[0]!.name}.`;
+    blockers.push({ reason: 'NoSeats', message });
   }
   const wanted = asked.replicas - (outside?.reservations.holders.size ?? 0);
   if (limits.replicas < wanted) {
@@ -94,7 +105,7 @@ function getOfferBlockers({ input, active }: DeploymentSnapshot): Blocker[] {
   const pod = input.workload.spec.fleet && active.find(isWaiting)?.name;
   if (pod === undefined) return [];
   const cause = input.workload.spec.serviceTemplate
-    ? 'waits for the address of its Service'
+    ? 'waits for the address of its Service, or for spec.serviceTemplate.warmUpSeconds'
     : 'the leader has not offered it yet';
   return [{ reason: 'PodsNotReady', message: `Pod ${pod} is ready, but ${cause}.`, pod }];
 }

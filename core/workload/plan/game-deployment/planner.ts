@@ -9,6 +9,7 @@ import { findRepeats, getRetiredNames, planCreates, reportIndexWait } from './cr
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
 import { planCleanup } from './outside-buffer.ts';
 import { choosePodsToDelete, describeDeletion, findDeletionCause } from './scale-in.ts';
+import { withSeatBuffer } from './seat-buffer.ts';
 import { buildDeploymentSnapshot, countBeyondPartition } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
 import { choosePodsToUpdate } from './update-candidates.ts';
@@ -38,4 +39,4 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   finish: (snapshot, plan) => (snapshot.outside ? withClaims(snapshot, plan) : plan),
 };
 
-export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, input);
+export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, withSeatBuffer(input));

@@ -166,7 +166,7 @@ metadata:
   name: match
 spec:
   replicas: 2
-  fleet: { maxPods: 10, claimSeconds: 600 }
+  fleet: { maxPods: 10, claimSeconds: 600, lists: { party: {} }, freeSeats: { min: 4, list: party } }
   config:
     - configMap: rules
       reload: true
@@ -194,6 +194,7 @@ status:
   fleet:
     free: 2
     claimed: 1
+    replicas: 2
     reserved: 1
     halted: true
     since: "2026-01-01T00:00:00Z"
@@ -209,6 +210,7 @@ spec:
   fleet:
     maxPods: 10
     claimsPerPod: 4
+    freeSeats: { min: 16, counter: rooms }
     agonesSdk: true
     agonesHealth: { disabled: false, periodSeconds: 5, failureThreshold: 3, initialDelaySeconds: 10 }
     counters: { rooms: { count: 1, capacity: 9007199254740991 } }

@@ -65,4 +65,5 @@ spec:
       loadBalancerIP: 203.0.113.9
       loadBalancerSourceRanges: [198.51.100.0/24]
     portRange: { from: 7000, to: 7099 }
+    warmUpSeconds: 90
     whenScaled: Delete
