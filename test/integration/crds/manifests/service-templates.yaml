@@ -31,6 +31,7 @@ spec:
       loadBalancerIP: 203.0.113.9
       loadBalancerSourceRanges: [198.51.100.0/24]
     portRange: { from: 7000, to: 7099 }
+    warmUpSeconds: 0
     whenScaled: Retain
 ---
 apiVersion: tkex.tencent.com/v1alpha1
