@@ -3,17 +3,17 @@ import { DEFAULT_CAPACITY, LEAVING_LABEL, OUTDATED_LABEL } from '../../crds/api.
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isReady } from '../pods/predicates.ts';
-import { isClaimed, isFree } from './claim.ts';
+import { isClaimed, isClosed, isFree } from './claim.ts';
 import { takesJoins } from './joins.ts';
 import { countRoom } from './matches.ts';
 import { type Counter, countAvailable, entryOf, type List, readValues } from './values.ts';
 
 type Fleet = NonNullable<GameDeployment['spec']['fleet']>;
 
-/** Whether new players can count on the pod's seats. An outdated or leaving one is meant to empty. */
+/** Whether new players can count on the pod's seats. An outdated, leaving or closed one is meant to empty. */
 export function offersSeats(pod: Pod): boolean {
   const { labels = {} } = pod.metadata;
-  if (labels[OUTDATED_LABEL] === 'true' || labels[LEAVING_LABEL] === 'true') return false;
+  if (labels[OUTDATED_LABEL] === 'true' || labels[LEAVING_LABEL] === 'true' || isClosed(pod)) return false;
   return isReady(pod) && (countRoom(pod) > 0 || takesJoins(pod));
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, VALUES_ANNOTATION } from '../../../../crds/api.ts';
+import { CLOSED_LABEL, LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, VALUES_ANNOTATION } from '../../../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../../../crds/game-deployment.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod, withRooms } from '../../../../test/support/fixtures/claims.ts';
@@ -35,6 +35,7 @@ it.each<[string, number, Pod[], Partial<GameDeploymentSpec>?]>([
   ['a fleet that is scaled to zero', 0, [], { replicas: 0 }],
   ['seats on outdated servers', 2, [...three(() => used(1, { [OUTDATED_LABEL]: 'true' })), used(3)]],
   ['seats on leaving servers', 2, three(() => used(1, { [LEAVING_LABEL]: 'true' }))],
+  ['seats on servers of an aborted version', 2, three(() => used(1, { [CLOSED_LABEL]: 'true' }))],
   ['seats on closed servers', 2, three(() => used(1, { [OPEN_LABEL]: '1' }))],
   ['seats on unready servers', 2, three(() => aClaimedPod('r2').annotated(withRooms(1)).notReady(0).build())],
   ['seats on servers that the rollout replaces', 2, three(() => used(1, {}, 'r1'))],
