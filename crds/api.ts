@@ -92,6 +92,8 @@ export const OPEN_LABEL = 'holdfast.dev/open';
 export const OUTDATED_LABEL = 'holdfast.dev/outdated';
 /** "true" on a claimed pod whose revision was aborted or superseded. Only a request that names the server may join it. */
 export const CLOSED_LABEL = 'holdfast.dev/closed';
+/** On a free or claimed pod of a fleet's canary: its revision's share of the new matches, as a percentage or a number of pods. */
+export const SHARE_ANNOTATION = 'holdfast.dev/canary-share';
 /** The ServiceAccount of pods with `fleet.agonesSdk`, its ClusterRole, and the admission policy that limits it. */
 export const AGONES_SDK_ACCOUNT = 'holdfast-agones-sdk';
 /** Custom verbs on pods. They grant nothing, and tell the policies whose `patch` to limit: a claimant's, and a sidecar's. */

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { MAX_CLAIMS_PER_POD, MAX_REPLICAS, STATE_LABEL } from './api.ts';
 import { valuesShape } from './fleet-values.ts';
 import type { IntOrString, PodTemplateSpec } from './kubernetes.ts';
-import { count, timestamp } from './primitives.ts';
+import { count, intOrCappedPercentInList, timestamp } from './primitives.ts';
 import type { Rule } from './rule.ts';
 
 const agonesHealthSchema = z.object({
@@ -88,6 +88,11 @@ export const fleetStatusSchema = z.object({
   since: timestamp
     .optional()
     .describe('When `spec.fleet` was added, if the workload had pods. Those are never offered.'),
+  canaryShare: intOrCappedPercentInList
+    .optional()
+    .describe(
+      "The update revision's share of the new matches, while that is below 100%. A number is out of all free and claimed pods.",
+    ),
   halted: z
     .boolean()
     .optional()

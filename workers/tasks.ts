@@ -89,6 +89,11 @@ export const TASKS = {
     file: 'workload/change-causes.ts',
     writes: 'the change cause of a ControllerRevision',
   },
+  'match-counts': {
+    runsOn: 'leader',
+    file: 'claims/matches.ts',
+    writes: "on a canary's ControllerRevision, the matches of each revision",
+  },
   'volume-growth': {
     runsOn: 'leader',
     file: 'workload/volume-growth.ts',

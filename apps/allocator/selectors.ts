@@ -43,13 +43,14 @@ export function readSelectors(
     throw invalid(selectors[MAX_SELECTORS]![0], `a request may have at most ${MAX_SELECTORS} selectors`);
   // READY is also what a selector without a state says, and such a caller wants a used server to go first.
   const mayJoin = selectors.some(([, selector]) => asksForUsed(selector));
-  const toSelector = ([field, selector]: [string, GameServerSelector]): Selector => {
+  const labelTests = selectors.map(([field, selector]) => readLabels(selector, field));
+  const toSelector = ([field, selector]: [string, GameServerSelector], index: number): Selector => {
     // Agones' defaults add an empty one, which asks for nothing.
     if (selector.players?.minAvailable || selector.players?.maxAvailable)
       throw unsupported(`${field}.players`, 'declare a list in spec.fleet.lists instead');
     const claimList = entryOf(selector.lists, listName);
     const tests = [
-      readLabels(selector, field),
+      labelTests[index]!,
       ...readValueSelectors(selector, field, listName),
       ...readImpliedRoom(actions),
       ...(claimList ? [readMatchList(claimList)] : []),
@@ -61,7 +62,11 @@ export function readSelectors(
       world: (candidate) => matchesLabelSelector({ matchLabels: selector.matchLabels }, labelsOf(candidate)),
       server: (candidate) => candidate.isJoin && matches(candidate),
     };
-    return { matches, names: names[findPurpose(selector, labels)] };
+    const findTwin = (candidate: Candidate): number =>
+      selectors.findIndex(
+        ([, other], at) => asksForUsed(other) !== asksForUsed(selector) && labelTests[at]!(candidate),
+      );
+    return { matches, names: names[findPurpose(selector, labels)], findTwin };
   };
   const worldLabels = selectors.find(([, selector]) => findPurpose(selector, labels) === 'world')?.[1].matchLabels;
   return { selectors: selectors.map(toSelector), mayJoin, worldLabels };

@@ -6,7 +6,7 @@ import { ADDRESS_ANNOTATION } from '../../core/pods/host-ports.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { overviewOf } from '../../test/support/fixtures/descriptions.ts';
 import { aFleetPod } from '../../test/support/fixtures/fleet-pods.ts';
-import { aWorkload, NOW, revision } from '../../test/support/fixtures/pods.ts';
+import { aWorkload, iso, NOW, revision } from '../../test/support/fixtures/pods.ts';
 import { describeClaims, toClaim } from '../client/claims/describe.ts';
 import { toHistory } from '../client/revisions/history.ts';
 import { chooseRollbackTarget, describeRollback } from '../client/revisions/rollback-choice.ts';
@@ -43,6 +43,17 @@ test('the page counts claimed pods apart, and lists their addresses', () => {
   expect(page).toContain('1/2 updated and ready\nREVISION UNCLAIMED FREE CLAIMED ROLE\nr1 0 0 1\nr2 1 1 1 stable');
   expect(page).toMatch(/match-of-lobby-a lobby-a r1 \w+ port players 7003, ExternalDNS a.example/);
   expect(formatRolloutColumn(workload)).toBe('Done');
+});
+
+test("the page has the canary's share, and the matches of each revision", () => {
+  const status = { ...workload.status, fleet: { ...workload.status!.fleet!, canaryShare: 1 } };
+  const revisions = { r1: { started: 30, ended: 20, seconds: 6_000 }, r2: { started: 10, ended: 0, seconds: 0 } };
+  const matches = { share: '1', since: iso(NOW - 600_000), revisions, overflows: 2 };
+  const overview = { ...overviewOf({ ...workload, status } as GameWorkload), matches };
+  const page = renderRollout(overview, NOW, 120).replace(/ +/g, ' ');
+  expect(page).toContain('New matches: 1 in 3 to the canary');
+  expect(page).toContain('the last 10m:\nREVISION MATCHES SHARE ENDED MEAN LENGTH\nr1 30 75% 20 5m\nr2 10 25% 0');
+  expect(page).toContain('The canary got 2 beyond its share');
 });
 
 test('after an abort, the claims of the canary are the ones left over', () => {

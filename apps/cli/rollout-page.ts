@@ -13,7 +13,7 @@ import { printable } from '../../core/util/printable.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
-import { describeClaims } from '../client/claims/describe.ts';
+import { describeClaims, describeShare } from '../client/claims/describe.ts';
 import { describeConfig } from '../client/config-maps/describe.ts';
 import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import type { Status } from '../client/overview/types.ts';
@@ -26,7 +26,7 @@ import { describeOtherImages } from '../client/workload/other-images.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
 import { renderAddresses } from './addresses-table.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
-import { getCountColumns, renderClaims } from './claims-table.ts';
+import { getCountColumns, renderClaims, renderMatches } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { renderPlayers, renderPlayerWait, renderServers } from './players.ts';
 import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
@@ -63,6 +63,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
     renderSteps(overview, nowMs, width),
     renderAppliedCommands(overview.commands?.slice(-SHOWN_COMMANDS) ?? [], nowMs, width),
     renderRevisions(overview, width),
+    renderMatches(overview.matches, nowMs, width),
     renderOtherImages(overview, width),
     renderServers(overview.description, nowMs, width),
     renderPlayerWait(playerWait, nowMs, width),
@@ -82,15 +83,20 @@ function renderWorkloadHeader({ workload }: RolloutOverview): string[] {
   const observed = status.observedGeneration ?? 0;
   const lagNote = observed < generation ? `, not yet observed by the controller (observed generation ${observed})` : '';
   const { readyReplicas = 0 } = status;
-  // With traffic weights, the canary's pods come on top of `replicas`.
-  const total = status.traffic ? Math.max(status.replicas ?? 0, spec.replicas ?? 1) : (spec.replicas ?? 1);
+  // With traffic weights, or in a small buffer, the canary's pods come on top of `replicas`.
+  const total =
+    (status.traffic ?? status.fleet?.canaryShare)
+      ? Math.max(status.replicas ?? 0, spec.replicas ?? 1)
+      : (spec.replicas ?? 1);
   const header = `${kind} ${namespace}/${name}: ${readyReplicas} of ${total} ready, ${formatUpdatedReplicas(status)} updated; generation ${generation}${lagNote}`;
   const claims = describeClaims(workload);
   const traffic = status.traffic ? [`Traffic: ${describeTraffic(status.traffic)}`] : [];
+  const share = describeShare(workload);
   const holds = describeHolds(workload);
   return [
     header,
     ...(claims === undefined ? [] : [`Pods: ${claims}`]),
+    ...(share === undefined ? [] : [`New matches: ${share}`]),
     ...(holds ? [`Held: ${holds}`] : []),
     ...traffic,
   ];

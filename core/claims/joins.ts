@@ -52,6 +52,9 @@ export function listHolderIds(pod: Pod): string[] {
   return joinsOf(pod)?.split(' ') ?? [labelOf(pod)];
 }
 
+/** Without the placeholder for those that no longer fit. */
+export const listJoinedIds = (pod: Pod): string[] => listHolderIds(pod).filter((id) => id !== EARLIER);
+
 /** Every request asks this of every pod, and few have the ID. */
 export function hasHolder(pod: Pod, id: string): boolean {
   const joins = pod.metadata.annotations?.[JOINS_ANNOTATION];

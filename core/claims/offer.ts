@@ -12,6 +12,7 @@ import {
   OPEN_LABEL,
   OUTDATED_LABEL,
   PLAYERS_CLAIM,
+  SHARE_ANNOTATION,
   SHARED_CLAIM_PREFIX,
   STATE_LABEL,
 } from '../../crds/api.ts';
@@ -45,10 +46,12 @@ import {
   isOwnClaim,
   isRetired,
   isShared,
+  stateOf,
 } from './claim.ts';
 import { isJoined } from './joins.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
 import { isAbandoned, isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
+import { planShare, shareOf } from './share.ts';
 import {
   findAbortedRevision,
   findWhySpent,
@@ -239,6 +242,13 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
   );
 }
 
+/** A new pod gets its share with its first offer, so no claimant takes it for a stable one. */
+function planCanaryShare({ pod, workload }: OfferInput, state: Changes | undefined): Keys {
+  const isUsable = isActive(pod) && (state !== undefined || stateOf(pod) !== undefined);
+  const share = isFleet(workload) ? planShare(pod, workload) : undefined;
+  return isUsable && share !== shareOf(pod) ? { [SHARE_ANNOTATION]: share ?? null } : {};
+}
+
 /** As of after the change `state`. A fleet's new pod waits for its first offer, which saves a write. */
 function findOccupancy(
   { pod, workload, evictionWaits, isAnnotationRefused }: OfferInput,
@@ -276,6 +286,7 @@ export function planOffer(input: OfferInput): object | undefined {
     ...ready,
     ...data,
     ...autoscalers,
+    ...planCanaryShare(input, state),
     ...ended.annotations,
     ...state?.annotations,
   };

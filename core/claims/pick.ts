@@ -11,6 +11,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { UserFacingError } from '../errors.ts';
 import { hasGameExited } from '../pods/game-containers.ts';
 import { isActive, isReady } from '../pods/predicates.ts';
+import { controllerOf } from '../util/ownership.ts';
 import { hasLogRoom } from './allocation-log.ts';
 import { claimDataOf, claimedAtMs, isClaimed, isClosed, isReserved } from './claim.ts';
 import { byteLengthOf } from './data.ts';
@@ -25,6 +26,7 @@ import {
   type NewClaim,
   sharesPlaces,
 } from './matches.ts';
+import { drawsCanary, shareOf } from './share.ts';
 import { formatValues } from './values.ts';
 
 /** The request would grow a free server beyond a limit, or the server that it names, so waiting for room would not help. */
@@ -46,6 +48,8 @@ export interface Selector {
   matches(candidate: Candidate): boolean;
   /** Whether it looks for this very server, which is in use. No later selector is then tried, even if the server has no room. */
   names?(candidate: Candidate): boolean;
+  /** The index of the selector that asks for the same kind of server in the other state, free or in use. -1 if there is none. */
+  findTwin?(candidate: Candidate): number;
 }
 
 export interface Preferences {
@@ -88,6 +92,9 @@ const rankFitness = (pod: Pod): number =>
 interface Summary extends Pick<Candidate, 'claims' | 'room'> {
   isLoad: boolean;
   isClosed: boolean;
+  isCanary: boolean;
+  /** The UID of its workload. */
+  fleet: string | undefined;
   fitness: number;
   /** Left out until a request may join. */
   takesJoins?: boolean;
@@ -104,6 +111,8 @@ function summarize(pod: Pod): Summary {
     claims: listClaimIds(pod).length,
     isLoad: isClaimed(pod) && isActive(pod),
     isClosed: isClosed(pod),
+    isCanary: shareOf(pod) !== undefined,
+    fleet: controllerOf(pod)?.uid,
     fitness: rankFitness(pod),
   };
   summaries.set(pod, summary);
@@ -114,7 +123,7 @@ interface Match extends Candidate {
   /** The index of the first selector that it matches. */
   selector: number;
   node: NodeLoad;
-  fitness: number;
+  summary: Summary;
   isNamed: boolean;
 }
 
@@ -129,27 +138,35 @@ const findMatching = (all: readonly Selector[], match: Match): number => all.fin
 
 type Survey = Preferences & Pick<PickInput, 'pods' | 'reservedOn'>;
 
-/** `named` is the server that the earliest selector names. */
-function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): { matches: Match[]; named?: Pod } {
+interface Findings {
+  matches: Match[];
+  /** The server that the earliest selector names. */
+  named?: Pod;
+  /** The fleet of each pod that is free or claimed. */
+  fleets: Summary['fleet'][];
+}
+
+function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): Findings {
   const matches: Match[] = [];
+  const fleets: Findings['fleets'] = [];
   const nodes = new Map<string | undefined, NodeLoad>();
   const mayName = selectors.some(({ names }) => names);
   let named: { pod: Pod; selector: number } | undefined;
   for (const pod of pods) {
     const summary = summarize(pod);
-    const { isLoad, fitness } = summary;
     const reserved = reservedOn(pod);
     const known = nodes.get(pod.spec.nodeName);
     const node = known ?? { claimed: 0, free: 0 };
     if (known === undefined) nodes.set(pod.spec.nodeName, node);
-    const isUsed = isLoad || reserved.length > 0;
+    const isUsed = summary.isLoad || reserved.length > 0;
     if (isUsed) node.claimed += 1;
     else if (summary.room > 0) node.free += 1;
+    if (isUsed || summary.room > 0) fleets.push(summary.fleet);
     const isJoin = mayJoin && mayBeJoined(pod, summary, reserved);
     const room = isJoin ? 0 : summary.room - reserved.length;
     if (room <= 0 && !isJoin && !mayName) continue;
     const claims = isJoin ? 1 : summary.claims + reserved.length;
-    const match = { pod, reserved, node, isJoin, room, claims, fitness, selector: 0, isNamed: false };
+    const match = { pod, reserved, node, isJoin, room, claims, summary, selector: 0, isNamed: false };
     const selector = mayName && isUsed ? findNaming(selectors, match) : -1;
     match.isNamed = selector !== -1 && !isReserved(pod) && !hasGameExited(pod, undefined);
     if (match.isNamed && selector < (named?.selector ?? selectors.length)) named = { pod, selector };
@@ -157,7 +174,8 @@ function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): 
     if (selectors.length > 0) match.selector = findMatching(selectors, match);
     if (match.selector !== -1 && (room > 0 || isJoin)) matches.push(match);
   }
-  return { matches: named ? matches.filter(({ selector }) => selector <= named.selector) : matches, named: named?.pod };
+  const allowed = named ? matches.filter(({ selector }) => selector <= named.selector) : matches;
+  return { matches: allowed, named: named?.pod, fleets };
 }
 
 /** The server in use that the request looks for, whether or not it has room. */
@@ -219,22 +237,48 @@ const MAX_OVERSIZED = 100;
 const sizeOf = ({ pod, reserved }: Match): number =>
   (claimDataOf(pod)?.length ?? 0) + (pod.metadata.annotations?.[VALUES_ANNOTATION]?.length ?? 0) + countBytes(reserved);
 
+/**
+ * The matches that the canary's share prefers to `best`. None if `best` is on the side that the claim has drawn, or if that side
+ * has no room. They are in the same fleet, so a canary takes no match from another fleet, or against the request's own order.
+ */
+function listDrawn({ matches, fleets }: Findings, best: Match, { claim, selectors, isAvoided }: PickInput): Match[] {
+  const { fleet, isCanary, fitness } = best.summary;
+  const canary = isCanary ? best : matches.find(({ summary }) => summary.isCanary && summary.fleet === fleet);
+  if (canary === undefined || best.isNamed) return [];
+  const countPods = (): number => fleets.reduce((sum, each) => sum + Number(each === fleet), 0);
+  if (drawsCanary(claim.id, canary.pod, countPods) === isCanary) return [];
+  const twin = selectors?.[best.selector]?.findTwin?.(best);
+  return matches.filter(
+    ({ summary, selector, pod }) =>
+      summary.isCanary !== isCanary &&
+      summary.fleet === fleet &&
+      summary.fitness === fitness &&
+      (selector === best.selector || selector === twin) &&
+      (!isAvoided(pod) || isAvoided(best.pod)),
+  );
+}
+
 /** @throws OversizeError or BusyError */
 export function pickPod(input: PickInput): Pod | undefined {
   const { claim, spreadsNodes, spreadsPods, mayJoin, priorities = [], isAvoided, random } = input;
   const ranks: Rank[] = [
-    ({ fitness }) => fitness,
+    ({ summary }) => summary.fitness,
     ({ selector }) => selector,
     ({ pod }) => Number(isAvoided(pod)),
     ({ claims, room }) => -(spreadsPods ? room : claims),
     ...(spreadsNodes ? priorities : [...BY_NODE, ...priorities, ...(mayJoin ? BY_LATEST_JOIN : [])]),
   ];
+  const choose = (among: readonly Match[]): Match | undefined => {
+    const best = ranks.reduce(keepLowest, among);
+    return best[Math.floor(random * best.length)];
+  };
   let [oversized, refusal]: [number, string | undefined] = [0, undefined];
   let busy: Pod | undefined;
+  const { matches, fleets } = survey(input);
   // Reading the data of all candidates would cost more than the rest.
-  for (let left = survey(input).matches; left.length > 0;) {
-    const best = ranks.reduce(keepLowest, left);
-    const chosen = best[Math.floor(random * best.length)]!;
+  for (let left = matches; left.length > 0;) {
+    const best = choose(left)!;
+    const chosen = choose(listDrawn({ matches: left, fleets }, best, input)) ?? best;
     const problem = findOversize(chosen, claim);
     if (problem === undefined && hasRoomForData(chosen, claim)) {
       if (!isBusy(chosen, claim, input)) return chosen.pod;

@@ -1,9 +1,16 @@
 import { expect, it } from 'vitest';
-import { CLOSED_LABEL, LEAVING_LABEL, OPEN_LABEL, OUTDATED_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import {
+  CLOSED_LABEL,
+  LEAVING_LABEL,
+  OPEN_LABEL,
+  OUTDATED_LABEL,
+  SHARE_ANNOTATION,
+  STATE_LABEL,
+} from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
-import { aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { SILENT_ANNOTATION } from '../pods/silent-game.ts';
 import { MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { type OfferInput, planOffer, withoutOffer } from './offer.ts';
@@ -26,6 +33,7 @@ const shared = (revision = 'r2') => aSharedPod(revision, { a: 9_000, b: 0 });
 it.each<[string, Partial<OfferInput>]>([
   ['its successor has not started', fleet()],
   ['a canary step keeps it', fleet({ ...SERVING, updateStrategy: { partition: 1 } })],
+  ['the canary has a share', fleet({ fleet: { ...SERVING.fleet, canaryShare: '10%' } })],
   ['the rollout is halted', fleet({ fleet: { ...SERVING.fleet, halted: true } })],
 ])('a pod of the stable revision stays open while %s', (_, changes) => {
   expect(planFor(shared('r1'), changes)).toBeUndefined();
@@ -38,6 +46,16 @@ it.each<[string, string, Partial<OfferInput>]>([
 ])('a claimed pod is closed and told that it is outdated once %s', (_, revision, changes) => {
   expect(planFor(shared(revision), changes)?.labels).toEqual({ [OPEN_LABEL]: null, [OUTDATED_LABEL]: 'true' });
   expect(planFor(aClaimedPod(revision), changes)?.labels).toEqual({ [OPEN_LABEL]: '1', [OUTDATED_LABEL]: 'true' });
+});
+
+it("the canary's pods have its share from their first offer until the last step, and none while it is halted", () => {
+  const step = (more = {}) => fleet({ fleet: { ...SERVING.fleet, canaryShare: '10%', ...more } });
+  expect(planFor(aPod('r2'), step())?.annotations).toMatchObject({ [SHARE_ANNOTATION]: '10%' });
+  expect(planFor(aPod('r2').notReady(), step())?.annotations?.[SHARE_ANNOTATION]).toBeUndefined();
+  const canary = shared().annotated({ [SHARE_ANNOTATION]: '10%' });
+  expect(planFor(canary, step())).toBeUndefined();
+  expect(planFor(canary, step({ halted: true }))?.annotations).toEqual({ [SHARE_ANNOTATION]: '0%' });
+  expect(planFor(canary, fleet(SERVING))?.annotations).toEqual({ [SHARE_ANNOTATION]: null });
 });
 
 const ABORTED = { conditions: [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] };

@@ -9,6 +9,7 @@ import { isActive, isNodeReady, revisionOf } from '../pods/predicates.ts';
 import { awaitsPing } from '../pods/silent-game.ts';
 import { isClaimed, isClaimedForMatch, isListedForDeletion } from './claim.ts';
 import { listClaims } from './matches.ts';
+import { isSplit } from './share.ts';
 import { findAbortedRevision, hasRestartedSinceOffer, isRevisionWanted } from './spent.ts';
 
 const isUpdateServing = ({ status = {} }: GameDeployment): boolean =>
@@ -24,7 +25,9 @@ export function needsRoom(workload: GameDeployment): boolean {
   const { fleet, updateStrategy, updateRevision, currentRevision } = status;
   if (spec.fleet === undefined || fleet === undefined || fleet.claimed < spec.fleet.maxPods) return false;
   const isUpdating = updateRevision !== currentRevision && !fleet.halted && findAbortedRevision(workload) === undefined;
-  return isUpdating && (updateStrategy?.partition ?? 0) < countDesired(workload) && !isUpdateServing(workload);
+  const replicas = countDesired(workload);
+  const wantsPod = isSplit(fleet.canaryShare) ? replicas > 0 : (updateStrategy?.partition ?? 0) < replicas;
+  return isUpdating && wantsPod && !isUpdateServing(workload);
 }
 
 /** Whether this is the one pod that is left to empty then. The name decides, because it does not change with the claims. */

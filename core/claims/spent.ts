@@ -55,7 +55,8 @@ export function isRevisionWanted(revision: string, input: Omit<SpentInput, 'isLi
   const { status = {} } = workload;
   // A new workload has pods before it has a status.
   if (status.updateRevision === undefined) return true;
-  const keepsStable = abortedRevision !== undefined || (status.updateStrategy?.partition ?? 0) > 0;
+  const hasShare = workload.kind === 'GameDeployment' && workload.status?.fleet?.canaryShare !== undefined;
+  const keepsStable = abortedRevision !== undefined || hasShare || (status.updateStrategy?.partition ?? 0) > 0;
   return revision === status.updateRevision || (revision === status.currentRevision && keepsStable);
 }
 

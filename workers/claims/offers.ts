@@ -5,6 +5,7 @@ import { getCachedController } from '../../activities/workload/kinds.ts';
 import { isOpen, stateOf } from '../../core/claims/claim.ts';
 import { offersPods, planOffer } from '../../core/claims/offer.ts';
 import { closesAtMs, isUpdateTakingOver, needsRoom } from '../../core/claims/places.ts';
+import { findShare } from '../../core/claims/share.ts';
 import { findAbortedRevision, isBecomingFleet } from '../../core/claims/spent.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { usesService } from '../../core/pods/address.ts';
@@ -25,7 +26,7 @@ const MAX_CONCURRENT_PATCHES = 16;
 const RECHECK_MS = 250;
 
 /**
- * The fields that can withdraw an offer, make a pod outdated, or change what autoscalers are told. The pods that wait for an
+ * The fields that can withdraw an offer, make a pod outdated, or change its share or what autoscalers are told. The pods that wait for an
  * offer are checked again anyway.
  */
 function offerProjection(workload: GameWorkload): string {
@@ -35,6 +36,7 @@ function offerProjection(workload: GameWorkload): string {
     updateRevision,
     previousRevisions,
     updateStrategy?.partition,
+    findShare(workload),
     isUpdateTakingOver(workload),
     needsRoom(workload) && workload.status?.fleet?.claimed,
     isBecomingFleet(workload),

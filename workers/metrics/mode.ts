@@ -6,7 +6,7 @@ export type MetricsMode = (typeof METRICS_MODES)[number];
 export type Labels = Record<string, string>;
 
 /** `namespace` is included, because some clusters have one for each workload. */
-const OBJECT_LABELS: ReadonlySet<string> = new Set(['namespace', 'name', 'gd', 'owner', 'metric', 'stage']);
+const OBJECT_LABELS: ReadonlySet<string> = new Set(['namespace', 'name', 'revision', 'gd', 'owner', 'metric', 'stage']);
 
 export interface MetricDefinition {
   name: string;

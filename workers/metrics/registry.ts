@@ -9,6 +9,7 @@ import { readVersion } from '../version.ts';
 import { type ClaimCounters, createClaimCounters } from './claim-counters.ts';
 import { exposeClaims } from './claims.ts';
 import { createHookMetrics, exposeHookRuns } from './hooks.ts';
+import { createMatchCounters, type MatchCounters } from './match-counters.ts';
 import type { MetricsMode } from './mode.ts';
 import { createPodWriteMetrics } from './pod-writes.ts';
 import { createReconcileMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
@@ -18,6 +19,7 @@ export interface Metrics extends MoveMetrics {
   registry: Registry;
   mode: MetricsMode;
   claims: ClaimCounters;
+  matches: MatchCounters;
   /** Must be called for every API write of this process. */
   writeListeners: ((write: TimedWrite) => void)[];
   /** Starts exporting per-object series, and removes them when their object is deleted. */
@@ -64,14 +66,16 @@ export function createMetrics(mode: MetricsMode, nowMs: () => number = Date.now)
   const podWrites = createPodWriteMetrics(registry, mode);
   const hooks = createHookMetrics(registry, mode);
   const claims = createClaimCounters(registry, mode);
+  const matches = createMatchCounters(registry, mode);
   exposeVersion(registry, readVersion());
   return {
     registry,
     mode,
     claims,
+    matches,
     writeListeners: [podWrites.recordWrite, hooks.recordWrite],
     watchStores(stores) {
-      for (const part of [reconciles, podWrites, hooks, claims]) part.watchStores(stores);
+      for (const part of [reconciles, podWrites, hooks, claims, matches]) part.watchStores(stores);
       exposeStores(registry, { ...stores });
       exposeReplicas(registry, mode, stores);
       exposeClaims(registry, stores);

@@ -20,6 +20,7 @@ import { watchReadyReaders } from '../caches.ts';
 import { reportCrashes, watchGamePods } from '../canary-crashes.ts';
 import { timeEmptyBuffers } from '../claims/empty-buffers.ts';
 import { reportClaimEnds } from '../claims/ends.ts';
+import { countMatches } from '../claims/matches.ts';
 import { offerPods } from '../claims/offers.ts';
 import { reportUnansweredClaims } from '../claims/unanswered.ts';
 import type { ControllerConfig } from '../config.ts';
@@ -83,6 +84,7 @@ export function setUpWorkloads(context: FeatureContext): Feature {
       onLeader('offers', () => offerPods({ ...ports, services })),
       onLeader('services', () => keepServices({ ...ports, own: services, others: readers.services, isStandby })),
       onLeader('claim-counts', () => reportClaimEnds(ports, ports.metrics.claims)),
+      onLeader('match-counts', () => countMatches(ports, ports.metrics.matches)),
       onLeader('unanswered-claim-warnings', () => reportUnansweredClaims(ports)),
       onLeader('empty-buffer-times', () => timeEmptyBuffers(ports, ports.metrics.claims)),
       onLeader('outage-mode', (term) => outageMode.lead(term)),

@@ -1,9 +1,11 @@
 /** What the CLI and the dashboard say about claimed pods. */
 import { isJoined, listHolderIds } from '../../../core/claims/joins.ts';
 import type { StoredClaim } from '../../../core/claims/matches.ts';
+import { findShare } from '../../../core/claims/share.ts';
 import { type Address, addressOf } from '../../../core/pods/host-ports.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import { isAborted } from '../../../core/reasons.ts';
+import { isPercent } from '../../../core/util/int-or-percent.ts';
 import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
@@ -53,6 +55,14 @@ export function describeClaims({ status = {} }: WorkloadView): string | undefine
     ...(others === 0 ? [] : [`${others} on ${isAborted(status) ? 'aborted or old' : 'old'} revisions`]),
   ];
   return `${free} free, ${claimed} claimed${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
+}
+
+/** Such as `10% to the canary`. */
+export function describeShare(workload: WorkloadView): string | undefined {
+  const share = findShare(workload);
+  if (share === undefined) return undefined;
+  const { free = 0, claimed = 0 } = workload.status?.fleet ?? {};
+  return `${isPercent(share) ? share : `${share} in ${Math.max(Number(share), free + claimed)}`} to the canary`;
 }
 
 /** Follows a text that says what happens to "all pods". */

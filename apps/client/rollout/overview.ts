@@ -1,5 +1,6 @@
 /** Reads a workload, its pods and its rollout. Temporal, if it is available, adds details to their description. */
 
+import type { Tally } from '../../../core/claims/tally.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { hookRuns } from '../../../kubernetes/resource-types.ts';
@@ -33,6 +34,8 @@ export interface RolloutOverview {
   commands?: AppliedCommand[];
   /** Oldest first. Absent for a workload that takes no claims. */
   claims?: Claim[];
+  /** Only while a fleet's canary has a share of the matches. */
+  matches?: Tally;
   /** Absent if no pod has a Service of its own. */
   addresses?: ServerAddress[];
   /** Absent if all pods have the images of their revisions. */
@@ -95,6 +98,7 @@ export async function readRolloutOverview(
     rollout,
     commands,
     claims,
+    matches: entries.find(({ matches }) => matches)?.matches,
     addresses: addresses?.length ? addresses : undefined,
     otherImages: otherImages.length > 0 ? otherImages : undefined,
     temporalNamespace,

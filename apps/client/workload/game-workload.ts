@@ -2,6 +2,7 @@
 
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
 import { listClaims } from '../../../core/claims/matches.ts';
+import { readTally } from '../../../core/claims/tally.ts';
 import { recordedQueryOf } from '../../../core/players/recorded-query.ts';
 import { isTrustedReady } from '../../../core/pods/in-place/readiness.ts';
 import { mayHavePlayers } from '../../../core/pods/player-state.ts';
@@ -22,7 +23,7 @@ import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
 import { listServerAddresses } from './addresses.ts';
 import { findOtherImages } from './other-images.ts';
-import type { HistoryEntry, RevisionCount } from './view.ts';
+import type { HistoryEntry, RevisionCount, WorkloadStatusView } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
@@ -47,7 +48,7 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
         listAddresses: async () => listServerAddresses(workload, await listOnce()),
         listOtherImages: async (revisions) => findOtherImages(await listOnce(), revisions, revisionOf),
         listRevisions: async () =>
-          toHistoryEntries(await listRevisions(client, workload), await countPods(), await listOnce()),
+          toHistoryEntries(await listRevisions(client, workload), await countPods(), await listOnce(), workload.status),
       };
     },
   };
@@ -81,11 +82,14 @@ export function toHistoryEntries(
   revisions: ControllerRevision[],
   counts: RevisionCount[],
   pods: Pod[] = [],
+  status: WorkloadStatusView = {},
 ): HistoryEntry[] {
   const occupied = new Set(pods.filter((pod) => isActive(pod) && mayHavePlayers(pod)).map(revisionOf));
   const queries = new Map(revisions.map((revision) => [revision.metadata.name, recordedQueryOf(revision)]));
   const summaries = new Map(revisions.map((revision) => [revision.metadata.name, readSummaries(revision)]));
   const causes = new Map(revisions.map((revision) => [revision.metadata.name, readChangeCause(revision)]));
+  const canary = revisions.find(({ metadata }) => metadata.name === status.updateRevision);
+  const matches = readTally(canary, status.fleet?.canaryShare);
   return toRevisions(revisions).map((revision): HistoryEntry => {
     const count = counts.find(({ name }) => name === revision.name) ?? { pods: 0, ready: 0 };
     const results = summaries.get(revision.name);
@@ -97,6 +101,7 @@ export function toHistoryEntries(
       changeCause,
       rollbackRequest: result?.steps?.find(({ what }) => what === ROLLBACK_ENTRY),
       playersQuery: queries.get(revision.name),
+      ...(matches && revision.name === status.updateRevision && { matches }),
       ...(occupied.has(revision.name) && { isOccupied: true }),
       ...(result === undefined ? {} : { outcome: result.outcome, result, results }),
     };

@@ -1,5 +1,6 @@
 /** What operations and pages read of a workload, whatever its kind. */
 
+import type { Tally } from '../../../core/claims/tally.ts';
 import type { PlayerState } from '../../../core/pods/player-state.ts';
 import type { RecordedRevision } from '../../../core/revisions/revisions.ts';
 import type { RollbackRequest } from '../../../core/rollout/rollback-request.ts';
@@ -100,6 +101,8 @@ export interface HistoryEntry extends RecordedRevision, RevisionCount {
   rollbackRequest?: RollbackRequest;
   /** The query of `spec.players` that its pods have last answered, as JSON. */
   playersQuery?: string;
+  /** Of a fleet's canary, while it has a share of the matches. */
+  matches?: Tally;
   /** One of its pods may have players. */
   isOccupied?: true;
 }

@@ -4,7 +4,7 @@ import { isClaimed, isClaimedForPlayers, isOpen, isShared } from '../../../core/
 import { listClaimIds } from '../../../core/claims/matches.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
-import { OPEN_LABEL, OUTDATED_LABEL } from '../../../crds/api.ts';
+import { CLOSED_LABEL, OPEN_LABEL, OUTDATED_LABEL } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { withoutProxy } from '../injector.ts';
@@ -26,7 +26,8 @@ function isOutdated(pod: Pod, { status = {} }: GameDeployment): boolean {
   if (conditions?.[0]?.reason === 'RolloutAborted') return revision !== currentRevision;
   if (updateRevision === undefined || revision === updateRevision) return false;
   const hasSuccessor = fleet?.revisions?.some(({ name }) => name === updateRevision) === true;
-  return revision !== currentRevision || (hasSuccessor && !fleet?.halted && updateStrategy?.partition === 0);
+  const isLastStep = updateStrategy?.partition === 0 && fleet?.canaryShare === undefined;
+  return revision !== currentRevision || (hasSuccessor && !fleet?.halted && isLastStep);
 }
 
 /** The one pod that must empty, because claims fill the fleet and its update has no pod. */
@@ -35,7 +36,9 @@ function findRoomMaker({ spec, status = {} }: GameDeployment, pods: Pod[]): stri
   if (updateRevision === currentRevision || conditions?.[0]?.reason === 'RolloutAborted' || fleet?.halted)
     return undefined;
   if (fleet?.revisions?.some(({ name }) => name === updateRevision)) return undefined;
-  if (!fleet || fleet.claimed < spec.fleet!.maxPods || updateStrategy!.partition! >= spec.replicas!) return undefined;
+  const hasShare = (fleet?.canaryShare ?? '0%') !== '0%';
+  const keepsAll = hasShare ? spec.replicas === 0 : updateStrategy!.partition! >= spec.replicas!;
+  if (!fleet || fleet.claimed < spec.fleet!.maxPods || keepsAll) return undefined;
   const old = pods.filter(
     (pod) => isClaimed(pod) && isActive(pod) && hasController(pod) && revisionOf(pod) !== updateRevision,
   );
@@ -62,6 +65,10 @@ export function checkPlaces(pod: Pod, context: Context): void {
   if (makesRoom && !isShared(pod)) checker.seen.add('a whole pod is making room');
   if ((makesRoom || isOutdated(pod, workload)) !== OUTDATED_LABEL in labels)
     checker.report(`${name} has a wrong ${OUTDATED_LABEL}`);
+  const { currentRevision, updateRevision, conditions } = workload.status ?? {};
+  const wanted = [currentRevision, conditions?.[0]?.reason === 'RolloutAborted' ? currentRevision : updateRevision];
+  if ((updateRevision !== undefined && !wanted.includes(revisionOf(pod))) !== CLOSED_LABEL in labels)
+    checker.report(`${name} has a wrong ${CLOSED_LABEL}`);
   if (!isShared(pod)) return;
   if (listClaimIds(pod).length === 0) checker.report(`${name} stays claimed without a claim`);
   const why = findWhyClosed(pod, context);

@@ -23,6 +23,7 @@ import { summarizeBlockers } from '../blockers.ts';
 import { countByRevision, isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
+import { findCanaryShare, resolveBufferLimits } from './canary-share.ts';
 import { claimedViewsOf, holderViewsOf, isContained, isServingMatch, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
@@ -154,7 +155,13 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const { nowMs, workload, updateRevision, stableRevision } = input;
   const isHalted = updateRevision !== stableRevision && isContained(snapshot);
   const since = findFleetSince(workload, nowMs);
-  const fleet = { ...countClaims(snapshot), ...(since && { since }), ...(isHalted && { halted: true }) };
+  const canaryShare = findCanaryShare(input);
+  const fleet = {
+    ...countClaims(snapshot),
+    ...(since && { since }),
+    ...(canaryShare && { canaryShare }),
+    ...(isHalted && { halted: true }),
+  };
   const isRefilling = isOnlyRefilling(snapshot, fleet, plan);
 
   const offers = [...getOfferBlockers(snapshot), ...getReservationBlockers(snapshot)];
@@ -182,7 +189,7 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
     ...plan,
     counts: { ...plan.counts, unavailable, fleet, ...(isRefilling && { isRefilling }) },
     // A partition that has shrunk to 0 with the room would complete the rollout.
-    resolved: { ...plan.resolved, ...asked },
+    resolved: { ...plan.resolved, replicas: asked.replicas, partition: resolveBufferLimits(input).partition },
     blockers: summarizeBlockers(blockers),
     inTransition: plan.inTransition || offers.length > 0 || waitEndMs > 0,
     lookAgainAtMs: Number.isFinite(nextMs) ? nextMs : undefined,

@@ -16,12 +16,14 @@ import {
   filterMoves,
   plan,
 } from '../../../../test/support/fixtures/plans.ts';
-import { aPermit, aPod, aWorkload, iso, NOW, revision } from '../../../../test/support/fixtures/pods.ts';
+import { aPermit, aPod, aWorkload, iso, NOW, planInput, revision } from '../../../../test/support/fixtures/pods.ts';
 import { claimExpiresAtMs } from '../../../claims/claim.ts';
+import { planDuringOutage } from '../../outage/plan.ts';
 import { recoverStable } from '../../stable-revision.ts';
 import { waveEvents } from '../../wave-events.ts';
 import { isMoveStillValid } from '../revalidate.ts';
-import type { Plan } from '../types.ts';
+import type { Plan, PlanInput } from '../types.ts';
+import { planGameDeployment } from './planner.ts';
 
 const times = (count: number, builder: () => { build(): Pod }): Pod[] =>
   Array.from({ length: count }, () => builder().build());
@@ -168,6 +170,44 @@ describe('the update of a fleet', () => {
         NOW,
       ),
     ).toBe(false);
+  });
+});
+
+describe('a canary step', () => {
+  const shareAt = (split: object, spec = specOf(4)) =>
+    plan({ spec, allowance: { revision: 'r2', partition: 0, paused: false, ...split } }).counts.fleet?.canaryShare;
+
+  it('is a share of the matches while it is below 100%', () => {
+    const splits = [{ partition: '90%' }, { partition: '100%', canaryPods: 9 }, { partition: '100%' }];
+    expect(splits.map((split) => shareAt(split))).toEqual(['10%', 9, '0%']);
+    const manual = { ...specOf(4), updateStrategy: { maxUnavailable: 2, partition: '75%' } };
+    expect(shareAt({ partition: 'spec' }, manual)).toBe('25%');
+    for (const split of [{}, { partition: '0%' }, { revision: 'r1' }]) expect(shareAt(split)).toBeUndefined();
+  });
+
+  it('keeps a free pod of each revision, even in a buffer of one', () => {
+    const given = { ...at('90%'), spec: specOf(1) };
+    expect(plan({ ...given, pods: free(1, 'r1') }).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
+    expect(createdRevisions(plan({ ...given, pods: [...free(1, 'r2'), ...claimed(1, 'r1')] }))).toEqual(['r1']);
+    const pods = [...free(1, 'r1'), ...free(1, 'r2')];
+    expect(plan({ ...given, pods })).toMatchObject({ moves: [], reached: true, resolved: { partition: 1 } });
+    expect(deletedRevisions(plan({ ...given, ...at('0%'), pods }), pods)).toEqual(['r1']);
+  });
+
+  it('adds no pod beyond maxPods, or to an empty buffer', () => {
+    const full = plan({ ...at('90%'), spec: specOf(1, 2), pods: [...free(1, 'r2'), ...claimed(1, 'r1')] });
+    expect(full).toMatchObject({ moves: [], blockers: [], reached: true });
+    expect(plan({ ...at('90%'), spec: specOf(0) }).moves).toEqual([]);
+  });
+
+  it('keeps its share and both free pods without Temporal', () => {
+    const fleet = { free: 2, claimed: 0, canaryShare: '10%' };
+    const status = { currentRevision: 'r1', updateRevision: 'r2', updateStrategy: { partition: 1 }, fleet };
+    const spec = { ...specOf(1), updateStrategy: { partition: '90%' } };
+    const workload = { ...aWorkload(spec), status } as GameDeployment;
+    const input = planInput({ workload, isOutage: true, pods: [...claimed(1, 'r1'), ...claimed(1, 'r2')] });
+    const result = planDuringOutage(input, (each) => planGameDeployment(each as PlanInput));
+    expect([createdRevisions(result), result.counts.fleet?.canaryShare]).toEqual([['r1', 'r2'], '10%']);
   });
 });
 

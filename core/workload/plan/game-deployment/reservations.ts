@@ -4,10 +4,9 @@
  */
 
 import type { Pod } from '../../../../crds/kubernetes.ts';
-import { resolveReplicas } from '../../../kinds.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
-import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PlanInput } from '../types.ts';
+import { resolveBufferLimits } from './canary-share.ts';
 
 export interface Reservations {
   /** The pods that hold a place in the buffer. The planner fills only the other places. */
@@ -22,10 +21,9 @@ export const NO_RESERVATIONS: Reservations = { holders: new Set(), inPartition: 
 
 /** `reserved` are the pods that could stay, whatever their revision. */
 export function placeReservations(input: PlanInput, reserved: readonly Pod[]): Reservations {
-  const { allowance, stableRevision, updateRevision, workload } = input;
+  const { allowance, stableRevision, updateRevision } = input;
   const target = allowance?.revision ?? stableRevision;
-  const replicas = resolveReplicas(workload.spec);
-  const partition = resolvePartition(getActivePartition(input), replicas);
+  const { replicas, partition } = resolveBufferLimits(input);
   const at = (revision: string): Pod[] => reserved.filter((pod) => revisionOf(pod) === revision);
   // Pods of the update revision are not at the target while its rollout has given no allowance.
   const others = [...new Set([stableRevision, updateRevision])].filter((name) => name !== target).flatMap(at);

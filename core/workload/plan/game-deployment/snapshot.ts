@@ -62,7 +62,7 @@ function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
   const asked = { replicas: inSpec.replicas, partition: inSpec.partition };
   const outside = findPodsOutsideBuffer(input);
   const base = buildPlanSnapshot(input, {
-    limits: outside ? resolveFleetLimits(input, partition, outside) : inSpec,
+    limits: outside ? resolveFleetLimits(input, outside) : inSpec,
     partition,
     isOutsideBuffer: outside && ((pod) => isOutsideBuffer(pod, outside)),
   });
