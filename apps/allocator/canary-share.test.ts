@@ -25,8 +25,8 @@ const [FREE, USED] = [aServer(aFreePod('r1')), aServer(aClaimedPod('r1'))];
 const aCanary = (share = '10%', base = aFreePod('r2'), labels = {}): Pod => aServer(base, { share, labels });
 
 /** The percentage of the requests that get a canary pod, to the nearest 5. */
-function measure(pods: Pod[], gameServerSelectors: JsonObject[] = [], labels = {}): number {
-  const message = fromJson(AllocationRequestSchema, { gameServerSelectors, metadata: { labels } });
+function measure(pods: Pod[], gameServerSelectors: JsonObject[] = [], labels = {}, counters = {}): number {
+  const message = fromJson(AllocationRequestSchema, { gameServerSelectors, metadata: { labels }, counters });
   const request = readAllocation(message, undefined, { idKey: '', listName: 'matches' });
   const picks = Array.from({ length: REQUESTS }, (_, index) => {
     const claim = { ...request, id: `match-${index}` };
@@ -47,6 +47,11 @@ test.each<[string, Pod[], JsonObject[]]>([
   ],
 ])('a step of 10%% gets a tenth of the matches if %s', (_, pods, selectors) => {
   expect(measure(pods, selectors)).toBe(10);
+});
+
+test('a request that takes a room on any server of the fleet names none', () => {
+  const selectors = [{ gameServerState: 'ALLOCATED', matchLabels: { 'agones.dev/fleet': 'rooms' } }, {}];
+  expect(measure([USED, aCanary()], selectors, {}, { rooms: { action: 'Increment', amount: 1 } })).toBe(10);
 });
 
 test('a number of canary pods is a share of all pods of its fleet', () => {

@@ -1,6 +1,6 @@
 /** Turns the selectors of Agones' protocol into tests of a pod. */
 import { create } from '@bufbuild/protobuf';
-import { viewMetadata } from '../../core/claims/agones-view.ts';
+import { FLEET_LABEL, viewMetadata } from '../../core/claims/agones-view.ts';
 import { listClaimIds } from '../../core/claims/matches.ts';
 import type { Candidate, Preferences, Selector } from '../../core/claims/pick.ts';
 import { type Actions, entryOf } from '../../core/claims/values.ts';
@@ -66,9 +66,9 @@ export function readSelectors(
       selectors.findIndex(
         ([, other], at) => asksForUsed(other) !== asksForUsed(selector) && labelTests[at]!(candidate),
       );
-    return { matches, names: names[findPurpose(selector, labels)], findTwin };
+    return { matches, names: names[findPurpose(selector, labels, actions)], findTwin };
   };
-  const worldLabels = selectors.find(([, selector]) => findPurpose(selector, labels) === 'world')?.[1].matchLabels;
+  const worldLabels = selectors.find(([, selector]) => findPurpose(selector, labels, actions) === 'world')?.[1].matchLabels;
   return { selectors: selectors.map(toSelector), mayJoin, worldLabels };
 }
 
@@ -79,16 +79,21 @@ export function readSelectors(
  */
 type Purpose = 'room' | 'world' | 'server';
 
-function findPurpose(selector: GameServerSelector, labels: Labels): Purpose {
-  const { matchLabels, counters, lists } = selector;
+function findPurpose(selector: GameServerSelector, labels: Labels, actions: Actions | undefined): Purpose {
+  const { matchLabels, matchExpressions, counters, lists } = selector;
   if (!asksForUsed(selector)) return 'room';
   const hasValue = Object.values(lists).some(({ containsValue }) => containsValue !== '');
   if (hasValue || Object.hasOwn(matchLabels, GAME_SERVER_LABEL)) return 'server';
   const given = Object.keys(matchLabels).filter((key) => Object.hasOwn(labels, key));
   const locks = given.some((key) => labels[key] !== matchLabels[key]);
   if (locks || Object.keys({ ...counters, ...lists }).length > 0) return 'room';
-  return given.length > 0 ? 'world' : 'server';
+  if (given.length > 0) return 'world';
+  const isAnyServer = matchExpressions.length === 0 && Object.keys(matchLabels).every((key) => key === FLEET_LABEL);
+  return isAnyServer && actions !== undefined && takesRoom(actions) ? 'room' : 'server';
 }
+
+const takesRoom = ({ counters, lists }: Actions): boolean =>
+  Object.values(counters).some(({ change }) => change > 0) || Object.values(lists).some(({ add }) => add.length > 0);
 
 /** Each with the name of its field. */
 function listSelectors(request: AllocationRequest): [string, GameServerSelector][] {
