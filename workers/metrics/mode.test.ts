@@ -25,6 +25,7 @@ class Fixture {
     gameDeployments: new ObjectStore<never>(),
     gameStatefulSets: new ObjectStore<never>(),
     pods: new ObjectStore<never>({ ...podIndexes }),
+    controllerRevisions: new ObjectStore<never>(),
     hookRuns: new ObjectStore<never>(),
     hookTemplates: new ObjectStore<never>({}),
     computeNodes: new ObjectStore<never>(),
@@ -150,7 +151,8 @@ describe('the small mode', () => {
     const listNames = async (mode: MetricsMode): Promise<Set<string>> => {
       const fixture = new Fixture(mode);
       fixture.addEveryKind('first');
-      fixture.put('gameDeployments', 'match', { kind: 'GameDeployment', spec: { fleet: {} } });
+      const status = { fleet: { revisions: [{ name: 'match-1' }] } };
+      fixture.put('gameDeployments', 'match', { kind: 'GameDeployment', spec: { fleet: {} }, status });
       return new Set((await fixture.scrape()).map((line) => line.replace(/[{ ].*/, '')));
     };
     expect(await listNames('small')).toEqual(await listNames('full'));
