@@ -93,6 +93,7 @@ interface Summary extends Pick<Candidate, 'claims' | 'room'> {
   isLoad: boolean;
   isClosed: boolean;
   isCanary: boolean;
+  nodeName: string | undefined;
   /** The UID of its workload. */
   fleet: string | undefined;
   fitness: number;
@@ -111,7 +112,9 @@ function summarize(pod: Pod): Summary {
     claims: listClaimIds(pod).length,
     isLoad: isClaimed(pod) && isActive(pod),
     isClosed: isClosed(pod),
-    isCanary: shareOf(pod) !== undefined,
+    // The leader no longer updates the share of a pod that has ended.
+    isCanary: isActive(pod) && shareOf(pod) !== undefined,
+    nodeName: pod.spec.nodeName,
     fleet: controllerOf(pod)?.uid,
     fitness: rankFitness(pod),
   };
@@ -142,26 +145,26 @@ interface Findings {
   matches: Match[];
   /** The server that the earliest selector names. */
   named?: Pod;
-  /** The fleet of each pod that is free or claimed. */
-  fleets: Summary['fleet'][];
+  /** A pod of each fleet's canary. */
+  canaries: Map<Summary['fleet'], Pod>;
 }
 
 function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): Findings {
   const matches: Match[] = [];
-  const fleets: Findings['fleets'] = [];
+  const canaries: Findings['canaries'] = new Map();
   const nodes = new Map<string | undefined, NodeLoad>();
   const mayName = selectors.some(({ names }) => names);
   let named: { pod: Pod; selector: number } | undefined;
   for (const pod of pods) {
     const summary = summarize(pod);
     const reserved = reservedOn(pod);
-    const known = nodes.get(pod.spec.nodeName);
+    const known = nodes.get(summary.nodeName);
     const node = known ?? { claimed: 0, free: 0 };
-    if (known === undefined) nodes.set(pod.spec.nodeName, node);
+    if (known === undefined) nodes.set(summary.nodeName, node);
     const isUsed = summary.isLoad || reserved.length > 0;
     if (isUsed) node.claimed += 1;
     else if (summary.room > 0) node.free += 1;
-    if (isUsed || summary.room > 0) fleets.push(summary.fleet);
+    if (summary.isCanary) canaries.set(summary.fleet, pod);
     const isJoin = mayJoin && mayBeJoined(pod, summary, reserved);
     const room = isJoin ? 0 : summary.room - reserved.length;
     if (room <= 0 && !isJoin && !mayName) continue;
@@ -175,7 +178,7 @@ function survey({ pods, reservedOn, selectors = [], mayJoin = false }: Survey): 
     if (match.selector !== -1 && (room > 0 || isJoin)) matches.push(match);
   }
   const allowed = named ? matches.filter(({ selector }) => selector <= named.selector) : matches;
-  return { matches: allowed, named: named?.pod, fleets };
+  return { matches: allowed, named: named?.pod, canaries };
 }
 
 /** The server in use that the request looks for, whether or not it has room. */
@@ -213,12 +216,17 @@ export const canTake = (request: Preferences, claim: NewClaim, pod: Pod, earlier
 
 type Rank = (match: Match) => number;
 
-function keepLowest(matches: readonly Match[], rank: Rank): Match[] {
-  let [kept, lowest]: [Match[], number] = [[], Number.POSITIVE_INFINITY];
-  for (const match of matches) {
-    const value = rank(match);
+function keepLowest(matches: readonly Match[], rank: Rank): readonly Match[] {
+  if (matches.length <= 1) return matches;
+  // Most ranks are the same for all, and need no copy.
+  let [lowest, first] = [rank(matches[0]!), 1];
+  while (first < matches.length && rank(matches[first]!) === lowest) first += 1;
+  if (first === matches.length) return matches;
+  let kept = matches.slice(0, first);
+  for (let index = first; index < matches.length; index += 1) {
+    const value = rank(matches[index]!);
     if (value < lowest) [kept, lowest] = [[], value];
-    if (value === lowest) kept.push(match);
+    if (value === lowest) kept.push(matches[index]!);
   }
   return kept;
 }
@@ -241,12 +249,14 @@ const sizeOf = ({ pod, reserved }: Match): number =>
  * The matches that the canary's share prefers to `best`. None if `best` is on the side that the claim has drawn, or if that side
  * has no room. They are in the same fleet, so a canary takes no match from another fleet, or against the request's own order.
  */
-function listDrawn({ matches, fleets }: Findings, best: Match, { claim, selectors, isAvoided }: PickInput): Match[] {
+function listDrawn({ matches, canaries }: Findings, best: Match, input: PickInput): Match[] {
+  const { claim, pods, selectors, isAvoided } = input;
   const { fleet, isCanary, fitness } = best.summary;
-  const canary = isCanary ? best : matches.find(({ summary }) => summary.isCanary && summary.fleet === fleet);
+  const canary = canaries.get(fleet);
   if (canary === undefined || best.isNamed) return [];
-  const countPods = (): number => fleets.reduce((sum, each) => sum + Number(each === fleet), 0);
-  if (drawsCanary(claim.id, canary.pod, countPods) === isCanary) return [];
+  const isCounted = (summary: Summary): boolean => summary.fleet === fleet && (summary.isLoad || summary.room > 0);
+  const countPods = (): number => pods.reduce((sum, pod) => sum + Number(isCounted(summarize(pod))), 0);
+  if (drawsCanary(claim.id, canary, countPods) === isCanary) return [];
   const twin = selectors?.[best.selector]?.findTwin?.(best);
   return matches.filter(
     ({ summary, selector, pod }) =>
@@ -274,11 +284,11 @@ export function pickPod(input: PickInput): Pod | undefined {
   };
   let [oversized, refusal]: [number, string | undefined] = [0, undefined];
   let busy: Pod | undefined;
-  const { matches, fleets } = survey(input);
+  const { matches, canaries } = survey(input);
   // Reading the data of all candidates would cost more than the rest.
   for (let left = matches; left.length > 0;) {
     const best = choose(left)!;
-    const chosen = choose(listDrawn({ matches: left, fleets }, best, input)) ?? best;
+    const chosen = choose(listDrawn({ matches: left, canaries }, best, input)) ?? best;
     const problem = findOversize(chosen, claim);
     if (problem === undefined && hasRoomForData(chosen, claim)) {
       if (!isBusy(chosen, claim, input)) return chosen.pod;
