@@ -51,8 +51,12 @@ export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | un
   const applies = {
     pause: freeze === undefined,
     resume: freeze !== undefined || reason === 'PausedByStage' || reason === 'PausedByMember',
-    // These two also occur after the last stage.
-    skip: (isActive && reason !== 'PausedByUser') || reason === 'MemberReverted' || reason === 'VersionMismatch',
+    // These also occur after the last stage, or in an abort.
+    skip:
+      (isActive && reason !== 'PausedByUser') ||
+      reason === 'MemberReverted' ||
+      status.waiting?.[0]?.verbs?.includes('skip') === true ||
+      reason === 'VersionMismatch',
     retry: RETRIABLE_RELEASE_REASONS.includes(reason ?? ''),
     abort: isActive,
     promote: isActive && !status.promoted && !status.rollback,

@@ -5,6 +5,7 @@ import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
 import { findMissingValue, findPauseAtRisk, pauseOf, restoreBareFields } from '../release/bare-fields.ts';
 import { inNameOrder, isInStage } from '../release/draft.ts';
+import { inRunOrder } from '../release/rollback.ts';
 import { toStep } from '../rollout/steps-hash.ts';
 import { isKnownTimeZone } from '../util/time-zone.ts';
 import { truncateList } from '../util/truncate.ts';
@@ -69,14 +70,14 @@ export function previewRelease({ live, members, hookTemplates, isRollback, ...st
     starts,
     supersedes: starts && isOpen ? live?.spec.version : undefined,
     rollback: isRollback || undefined,
-    stages: previews,
+    stages: inRunOrder(previews, isRollback),
     blockers: [...problems.map(toFinding), ...checkHooks(hooks, hookTemplates)],
     warnings: [findPauseAtRisk(applied) ?? []].flat(),
   };
 }
 
 function previewStage(stage: Stage, members: (MemberState & { id: string })[]): StagePreview {
-  const { name, clusters = [], maxConcurrent = 1, windows, hook, onFailure } = stage;
+  const { name, clusters = [], maxConcurrent = 1, windows, hook, onFailure, waitForMatches } = stage;
   const pause = pauseOf(stage);
   return {
     name,
@@ -87,6 +88,7 @@ function previewStage(stage: Stage, members: (MemberState & { id: string })[]): 
     windows: windows ?? undefined,
     hook: hook?.templateName,
     onFailure,
+    waitForMatches,
     pause: pause && toStep({ pause }).pause,
   };
 }

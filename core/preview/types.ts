@@ -146,6 +146,7 @@ export interface StagePreview extends Pick<Step, 'pause' | 'onFailure'> {
   otherClusters: string[];
   maxConcurrent: IntOrString;
   windows?: ReleaseWindow[];
+  waitForMatches?: boolean;
   hook?: string;
 }
 

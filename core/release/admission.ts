@@ -21,10 +21,13 @@ import type { Member } from './types.ts';
 import { findWindow, type WindowState } from './windows.ts';
 
 /** A VM that only waits for an upgrade of Holdfast has nothing to roll back, and must not lose its windows. */
-export const isAdmissible = (draft: Draft, member: Member): boolean =>
+const isAdmissible = (draft: Draft, member: Member): boolean =>
   member.state === 'Waiting' && isRecorded(draft, member) && !(draft.status.rollback && member.cause !== undefined);
 
-export const admissionOf = (member: Member, notAfterMs?: number): Order => ({
+export const listAdmissible = (draft: Draft, { members }: StageDraft): Member[] =>
+  members.filter((member) => isAdmissible(draft, member));
+
+const admissionOf = (member: Member, notAfterMs?: number): Order => ({
   member,
   verb: member.kind === 'ComputeNode' ? 'restart' : 'admit',
   notAfterMs,
@@ -56,7 +59,7 @@ export function listUpdating({ status }: Draft, { members }: StageDraft): Member
 
 /** Returns undefined once no member is updating or waiting for it. */
 export function admitMembers(draft: Draft, stage: StageDraft): Wait | undefined {
-  const waiting = stage.members.filter((member) => isAdmissible(draft, member));
+  const waiting = listAdmissible(draft, stage);
   const window = waiting.length > 0 ? findStageWindow(draft, stage) : undefined;
   if (window?.isOpen === false) {
     stage.status.nextWindowTime = formatRfc3339(window.opensAtMs);
@@ -87,7 +90,8 @@ function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating
 
 export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
   const updating = new Set(listUpdating(draft, stage));
-  const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
+  const { maxConcurrent = 1 } = stage.spec;
+  const limit = resolveIntOrPercent(draft.status.hurried ? '100%' : maxConcurrent, stage.members.length, 'up') ?? 1;
   const next = chooseNext(draft, stage, waiting, updating, limit - updating.size);
   draft.status.admitted = [...(draft.status.admitted ?? []), ...next.map(toSlot)];
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);

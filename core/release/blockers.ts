@@ -161,11 +161,14 @@ export function findUnsettledMembers(draft: Draft, stage: StageDraft): Wait | un
     const message = `Stage ${stage.spec.name} waits for ${what}: ${listMembers(causes)}`;
     return causes.length === 0 ? undefined : memberWait(draft, reason, message, causes);
   };
+  // It may be down because of the version that an earlier stage has yet to leave.
+  const mayBeDown = ({ state }: Member): boolean =>
+    draft.status.rollback === true && stage.index > 0 && state === 'Current';
   return (
     findOtherVersions(draft, stage) ??
     findLeftAborted(draft, stage) ??
     check('MemberPaused', 'members that are paused', ({ state }) => state === 'Paused') ??
-    check('MemberUnavailable', 'members to be available', ({ isAvailable }) => !isAvailable) ??
+    check('MemberUnavailable', 'members to be available', (member) => !(member.isAvailable || mayBeDown(member))) ??
     check('UpdatingMembers', 'members that are busy or have yet to report', ({ state }) => state === 'Pending')
   );
 }

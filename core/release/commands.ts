@@ -84,7 +84,13 @@ function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCo
     return `The release is ${reason}, not ${input.waitingFor}. ${describeWait(wait)}`;
   if (verb === 'resume' && !endsFreeze && PHASE_BY_REASON[wait.reason] === 'Halted')
     return `A resume does not pass a failure: use retry or skip. ${describeWait(wait)}`;
-  if (wait.reason === 'ReleaseAborted' && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
+  if (
+    wait.reason === 'ReleaseAborted' &&
+    verb !== 'retry' &&
+    verb !== 'pause' &&
+    !endsFreeze &&
+    !wait.verbs?.includes(verb)
+  )
     return `The release is aborted: ${wait.hint}`;
   return undefined;
 }
@@ -104,7 +110,8 @@ const describeSender = ({ by = 'a command', reason }: CommandInput): string =>
   reason ? `by ${by} (${reason})` : `by ${by}`;
 
 function pause({ draft, input }: Situation): string | undefined {
-  if (draft.status.freeze) return undefined;
+  if (draft.status.freeze && !draft.status.hurried) return undefined;
+  delete draft.status.hurried;
   draft.status.freeze = { time: timeOf(draft), message: `Paused ${describeSender(input)}` };
   return 'No further member is admitted or confirmed';
 }

@@ -18,6 +18,7 @@ import { formatStatusMessage, truncateToBytes } from '../util/status-message.ts'
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { findPauseAtRisk, selectorOf } from './bare-fields.ts';
 import type { ReleaseReason } from './reasons.ts';
+import { inRunOrder } from './rollback.ts';
 import { compareSortKeys, sortKeyOf } from './sort-key.ts';
 import type { ClusterView, Member } from './types.ts';
 
@@ -92,14 +93,14 @@ const MAX_LOG_MESSAGE_BYTES = 300;
 
 /** The keys of `status.skipped`, besides the IDs of members. */
 export const skipKey = (
-  what: 'cluster' | 'stage' | 'hook' | 'failure' | 'windows' | 'pods' | 'pauses',
+  what: 'cluster' | 'stage' | 'hook' | 'failure' | 'windows' | 'pods' | 'pauses' | 'matches' | 'return',
   name: string,
 ): string => `${what}:${name}`;
 
 export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_CLUSTER];
 
-export const findCurrentStage = ({ stages }: Draft): StageDraft | undefined =>
-  stages.find(({ status }) => status.phase !== 'Passed');
+export const findCurrentStage = (draft: Draft): StageDraft | undefined =>
+  inRunOrder(draft.stages, draft.status.rollback).find(({ status }) => status.phase !== 'Passed');
 
 /** `concat` is several times faster than `flatMap`, and each plan joins such lists. */
 export const membersOf = (parts: readonly { members: Member[] }[]): Member[] =>
@@ -191,7 +192,7 @@ function groupByStage(stages: Stage[], members: Member[]): Map<number, Member[]>
 }
 
 function announceVersion(draft: Draft): void {
-  announce(draft, 'Normal', 'ReleaseStarted', `Version ${draft.release.spec.version} begins at the first stage`);
+  announce(draft, 'Normal', 'ReleaseStarted', `Version ${draft.release.spec.version} begins`);
   const warning = findPauseAtRisk(draft.release);
   if (warning !== undefined) announce(draft, 'Warning', 'BarePause', warning);
 }

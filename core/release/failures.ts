@@ -9,9 +9,11 @@ import {
   hasVersion,
   membersOf,
   type StageDraft,
+  skipKey,
   timeOf,
   type Wait,
 } from './draft.ts';
+import { waitsForMatches } from './matches.ts';
 import { finishedAtMs } from './member-commands.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { commandFor, hintAtOtherVersion, listMembers } from './text.ts';
@@ -93,7 +95,7 @@ export function abortMembers(draft: Draft): Wait {
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
     ...draft.stages.flatMap((each) => each.allMembers).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
   ].filter((member) => !(member.isAborted || isLeaving(member)));
-  draft.orders.push(...open.map((member) => ({ member, verb: 'abort' as const })));
+  const awaited = abortLastFirst(draft, open)?.spec.name;
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
   const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
   if (left.length === 0 && unread.length === 0) abort.delivered = true;
@@ -103,7 +105,35 @@ export function abortMembers(draft: Draft): Wait {
     message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}`,
     detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
     hint: hintAtOtherVersion(draft),
+    ...(awaited !== undefined && {
+      detail: `Stage ${awaited} returns first. Not yet aborted: ${rest}`,
+      hint: `abort them now with ${commandFor(draft, 'skip', 'ReleaseAborted')}`,
+      verbs: ['skip'],
+      skips: [skipKey('return', awaited)],
+    }),
   };
+}
+
+/** Aborts `open`, but a member that has begun only once the later stages have returned. Returns a stage that it waits for. */
+export function abortLastFirst(draft: Draft, open: Member[]): StageDraft | undefined {
+  const begun = new Set(open.filter(({ gate }) => gate !== 'Waiting'));
+  const isReturning = (stage: StageDraft): boolean => {
+    // A stage that nobody can read must not delay an abort, unless it may have the version.
+    const isOpen = stage.status.startTime !== undefined && stage.status.phase !== 'Passed';
+    const isBusy = (member: Member): boolean =>
+      begun.has(member) ||
+      member.remains === 'pods' ||
+      (member.remains === 'matches' && waitsForMatches(draft, stage)) ||
+      (isOpen && member.state === 'Pending') ||
+      (draft.status.hurried === true && hasVersion(draft, member) && member.gate !== undefined);
+    if (draft.skipped.has(skipKey('return', stage.spec.name))) return false;
+    return stage.members.some(isBusy) || (isOpen && stage.clusters.some(({ state }) => state !== 'ready'));
+  };
+  const last = draft.stages.findLast(isReturning);
+  const earlier = draft.stages.slice(0, last?.index ?? 0).flatMap(({ allMembers }) => allMembers);
+  const held = new Set(earlier.filter((member) => begun.has(member)));
+  for (const member of open) if (!held.has(member)) draft.orders.push({ member, verb: 'abort' });
+  return held.size > 0 ? last : undefined;
 }
 
 /** The members whose worlds an abort could send back. One that waits may have pods of a superseded version. */

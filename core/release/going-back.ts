@@ -1,8 +1,12 @@
 /** Members that return to an earlier template: on their own under the same version, or together in a rollback. */
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
-import { admissionOf, fillSlots, isAdmissible } from './admission.ts';
+import { fillSlots } from './admission.ts';
+import { findClusterWait, findOtherVersions } from './blockers.ts';
 import { type Draft, findCurrentStage, hasVersion, membersOf, type Wait } from './draft.ts';
+import { abortLastFirst } from './failures.ts';
+import { hasAwaitedServers } from './matches.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
+import { judgeRollback } from './rollback.ts';
 import { hintAtOtherVersion, listIds, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
@@ -25,7 +29,10 @@ export function findRevertedMembers(draft: Draft): Wait | undefined {
   return { reason: 'VersionMismatch', message, hint: 'change spec.version too', skips };
 }
 
-/** A halted release still lets those members return, if what they return to was released or is their stable revision. */
+/**
+ * A halted release still lets those members return, the last stage first, if what they return to was released or is their
+ * stable revision.
+ */
 export function admitRevertedMembers(draft: Draft): void {
   const { freeze, abort } = draft.status;
   if (freeze || (abort && !abort.delivered)) return;
@@ -34,42 +41,52 @@ export function admitRevertedMembers(draft: Draft): void {
     const { change, released, previous } = draft.records.get(member.id) ?? {};
     return change === 'Forward' && [released, previous, member.stable].includes(member.template);
   };
-  for (const stage of draft.stages) {
+  let isTurn = true;
+  for (const stage of draft.stages.toReversed()) {
     const returning = stage.members.filter(isReturning);
     const waiting = returning.filter(({ state }) => state === 'Waiting');
-    if (waiting.length > 0 && stage.clusters.every(({ state }) => state === 'ready')) fillSlots(draft, stage, waiting);
+    if (isTurn && waiting.length > 0 && stage.clusters.every(({ state }) => state === 'ready'))
+      fillSlots(draft, stage, waiting);
+    const isUnderWay = (member: Member): boolean =>
+      member.state === 'Pending'
+        ? draft.records.get(member.id)?.reverted !== undefined
+        : isReturning(member) &&
+          (member.gate === 'Waiting' || member.state === 'Updating' || hasAwaitedServers(draft, stage, member));
+    isTurn &&= !stage.members.some(isUnderWay);
     // The members of a stage that has passed are confirmed in any case.
     for (const member of abort || stage.status.phase !== 'Passed' ? returning : [])
       if (member.state === 'Updated') draft.orders.push({ member, verb: 'confirm', isLate: true });
   }
 }
 
+/** Members get a commit one by one. While it could still prove to be a rollback, the first stage must not go back. */
+export function waitForDirection(draft: Draft): Wait | undefined {
+  const { status, stages, records } = draft;
+  if (status.rollback || !judgeRollback({ ...status, revisions: [...records.values()] }).possible) return undefined;
+  const unknown = membersOf(stages).filter(({ id }) => records.get(id)?.revision === undefined);
+  const connecting = stages.flatMap(({ clusters }) => clusters).filter(({ state }) => state === 'connecting');
+  if (unknown.length === 0) return findClusterWait(draft, connecting);
+  const wait = stages.map((stage) => findOtherVersions(draft, stage)).findLast(Boolean) ?? {
+    reason: 'UpdatingMembers',
+    message: `Waiting for members to report their status: ${listMembers(unknown)}`,
+    skips: unknown.map(({ id }) => id),
+  };
+  return { ...wait, detail: `Version ${status.version} may be a rollback, which begins at the last stage` };
+}
+
 /**
- * An abort heads for the last completed version. If the rollback does too, it is not stopped: all its members return at
- * once, and the abort is then over. Returns undefined in any other case, and from then on.
+ * An abort heads for the last completed version. If the rollback does too, it is not stopped but hurried. Members that
+ * have yet to get the revert are aborted.
  */
-export function hurryRollback(draft: Draft): Wait | undefined {
-  const { status, stages, clusters } = draft;
-  if (!status.abort?.requested || !isUndoingUnfinished(draft)) return undefined;
-  const members = membersOf(stages);
-  const waiting = members.filter((member) => isAdmissible(draft, member));
-  const unreverted = members.filter(
+export function hurryRollback(draft: Draft): void {
+  const { status, stages } = draft;
+  if (!(status.hurried || status.abort?.requested)) return;
+  status.hurried = (status.completionTime === undefined && isUndoingUnfinished(draft)) || undefined;
+  if (!status.hurried) return;
+  delete status.abort;
+  const unreverted = membersOf(stages).filter(
     (member) =>
       !(hasVersion(draft, member) || member.isAborted) && (member.gate === 'Admitted' || member.gate === 'Updated'),
   );
-  draft.orders.push(
-    ...waiting.map((member) => admissionOf(member)),
-    ...unreverted.map((member) => ({ member, verb: 'abort' as const })),
-  );
-  const left = [...waiting, ...unreverted, ...members.filter(({ state }) => state === 'Pending')];
-  if (left.length === 0 && clusters.every(({ state }) => state !== 'connecting')) {
-    delete status.abort;
-    return undefined;
-  }
-  return {
-    reason: 'UpdatingMembers',
-    message: `Returning all members to version ${status.version} at once. ${status.abort.message}`,
-    detail: left.length > 0 ? `Not yet returning: ${listMembers(left)}` : undefined,
-    skips: left.map(({ id }) => id),
-  };
+  abortLastFirst(draft, unreverted);
 }

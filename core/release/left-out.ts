@@ -1,6 +1,6 @@
 /**
- * Keeps `status.leftOut`: what looks meant for the Release but is not held by it, and the members that its stages have
- * left behind. The list only reports, and never blocks a release.
+ * Keeps `status.leftOut`: what looks meant for the Release but is not held by it, and the members and servers that its
+ * stages have left behind. The list only reports, and never blocks a release.
  */
 import { LOCAL_CLUSTER, MAX_LEFT_OUT } from '../../crds/release/constants.ts';
 import type { LeftOut } from '../../crds/release/status.ts';
@@ -10,7 +10,7 @@ import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts'
 import { listLeftBehind } from './completion.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { resemblesRelease } from './misconfigured.ts';
-import { listAhead } from './revisions.ts';
+import { isRecorded, listAhead } from './revisions.ts';
 import { describeVersion } from './text.ts';
 import type { ClusterView, Member, NamespaceSurvey, SurveyedMisconfiguration } from './types.ts';
 
@@ -19,10 +19,14 @@ export const APPLY_GRACE_MS = 30_000;
 /** The GitOps tool of another cluster can be minutes ahead of the one that applies the Release. */
 const REMOTE_GRACE_MS = 600_000;
 const MAX_NAMED = 3;
+const MAX_NAMED_ORDINALS = 10;
 /** These are found without a survey of the namespace. */
-const MEMBER_REASONS = ['AheadOfStage', 'Skipped', 'Failed', 'NoStage', 'OtherVersion'];
+const MEMBER_REASONS = ['AheadOfStage', 'Skipped', 'Failed', 'NoStage', 'OtherVersion', 'HeldOrdinals', 'OldMatches'];
 
 type Finding = Omit<LeftOut, 'object'>;
+
+/** Nearly every update of a fleet leaves matches behind. They get no Warning, and must not crowd out other entries. */
+const isRoutine = ({ reason }: Finding): boolean => reason === 'OldMatches';
 
 interface Search {
   draft: Draft;
@@ -43,11 +47,16 @@ export function reportLeftOut(draft: Draft, wait: Wait): Wait {
   findMembers(search);
   for (const cluster of draft.clusters) searchCluster(search, cluster);
   const all = [...search.found].map(([object, { reason, message }]) => ({ object, reason, message }));
-  const listed = all.sort((left, right) => (left.object < right.object ? -1 : 1)).slice(0, MAX_LEFT_OUT);
+  all.sort(
+    (left, right) => Number(isRoutine(left)) - Number(isRoutine(right)) || (left.object < right.object ? -1 : 1),
+  );
+  const listed = all.slice(0, MAX_LEFT_OUT);
   const unlisted = isSameVersion ? Math.min(leftOutCount - before.length, search.unsure) : 0;
   const count = Math.max(all.length, Math.min(leftOutCount, all.length + unlisted));
   Object.assign(draft.status, { leftOut: listed, leftOutCount: count || undefined });
-  const added = listed.filter(({ object, reason }) => !isSameVersion || stored.get(object)?.reason !== reason);
+  const added = listed.filter(
+    (entry) => !isRoutine(entry) && (!isSameVersion || stored.get(entry.object)?.reason !== entry.reason),
+  );
   if (added.length > 0) {
     const text = truncateList(added, MAX_NAMED, ({ object, message }) => `${object} (${message})`);
     draft.events.push({ type: 'Warning', reason: 'LeftOut', message: formatStatusMessage(`Left out: ${text}`) });
@@ -91,7 +100,9 @@ function findMembers(search: Search): void {
     const stored = search.isSameVersion ? search.stored.get(member.id) : undefined;
     // Each edit, also that of an autoscaler, makes a member `Pending` for a moment.
     const isUnsure = member.state === 'Pending' && draft.records.has(member.id);
-    const finding = isUnsure ? stored : judgeMember(draft, member, stage, stored !== undefined);
+    const finding = isUnsure
+      ? stored
+      : (judgeMember(draft, member, stage, stored !== undefined) ?? findOldServers(draft, member, stage));
     if (finding !== undefined) found.set(member.id, finding);
     else if (isUnsure) search.unsure += 1;
   };
@@ -122,6 +133,15 @@ function judgeMember(
   if (stage === undefined) return { reason: 'NoStage', message: 'No entry of spec.stages matches it' };
   const message = `Stage ${stage.spec.name} has passed without it: its ${MEMBER_VERSION_ANNOTATION} is ${describeVersion(member)}`;
   return { reason: 'OtherVersion', message };
+}
+
+function findOldServers(draft: Draft, member: Member, stage: StageDraft | undefined): Finding | undefined {
+  if (stage?.status.phase !== 'Passed' || !isRecorded(draft, member)) return undefined;
+  if (member.heldOrdinals) {
+    const message = `These ordinals are held at another version: ${truncateList(member.heldOrdinals, MAX_NAMED_ORDINALS, String)}`;
+    return { reason: 'HeldOrdinals', message };
+  }
+  return member.oldServers ? { reason: 'OldMatches', message: 'Matches of another version still run' } : undefined;
 }
 
 /** The restart of a VM can be due, or can fail, while its revision is the recorded one. */

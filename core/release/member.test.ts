@@ -31,3 +31,22 @@ test.each([
   };
   expect(toMember('local', { object: { ...aWorkload({}), status }, replicaSets: [] })).toMatchObject(expected);
 });
+
+const at = (name: string, free: number, claimed: number) => ({ name, free, claimed });
+
+test.each([
+  ['RolloutAborted', [at('r1', 2, 0), at('r2', 1, 1)], { remains: 'pods' }],
+  ['RolloutAborted', [at('r1', 2, 0), at('r2', 0, 1)], { remains: 'matches' }],
+  ['PausedByRelease', [at('r1', 1, 1), at('r2', 2, 0)], { oldServers: 'free' }],
+  ['PausedByRelease', [at('r1', 0, 1), at('r2', 2, 0)], { oldServers: 'claimed' }],
+  ['PausedByRelease', [at('r2', 2, 1)], { oldServers: undefined }],
+  ['PausedByRelease', undefined, { oldServers: 'free' }],
+])('a fleet at r2 that is %s with the servers %j', (reason, revisions, expected) => {
+  const status: GameDeployment['status'] = {
+    ...{ currentRevision: 'r1', updateRevision: 'r2', updatedReplicas: 0 },
+    conditions: [{ type: 'Ready', status: 'False', reason, observedGeneration: 1 }],
+    fleet: revisions && { free: 2, claimed: 1, revisions },
+  };
+  const object = { ...aWorkload({ fleet: { maxPods: 9 } }), status };
+  expect(toMember('local', { object, replicaSets: [] })).toMatchObject(expected);
+});

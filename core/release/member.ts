@@ -15,7 +15,7 @@ import { readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { isFailure, readAttention } from '../outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
-import { countHeldReplicas } from '../pods/held-ordinals.ts';
+import { countHeldReplicas, recordedHoldsOf } from '../pods/held-ordinals.ts';
 import { protectsWorlds } from '../pods/world-record.ts';
 import { hasOpenRollout } from '../rollout/release-gate.ts';
 import { targetsFormerStable } from '../rollout/skip-steps.ts';
@@ -84,6 +84,9 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     names: [updateRevision, currentRevision],
     step: currentStepIndex < toSteps(spec).length ? currentStepIndex : undefined,
   });
+  judgment.oldServers = judgeOldServers(workload);
+  const held = recordedHoldsOf(workload).filter(({ revision = updateRevision }) => revision !== updateRevision);
+  if (held.length > 0) judgment.heldOrdinals = held.map(({ ordinal }) => ordinal);
   if (judgment.gate === undefined) return judgment;
   return {
     ...judgment,
@@ -94,6 +97,15 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     hasUpdatedPods: status.updatedReplicas !== 0,
     sequence: status.sequences?.rollout,
   };
+}
+
+/** Only a free server can get a match, so once there are none, a status that lags can only prolong a wait. */
+function judgeOldServers(workload: GameWorkload): Judgment['oldServers'] {
+  if (workload.kind !== 'GameDeployment') return undefined;
+  const { fleet, updateRevision } = workload.status ?? {};
+  if (fleet === undefined) return workload.spec.fleet && 'free';
+  const old = fleet.revisions?.filter(({ name }) => name !== updateRevision) ?? [];
+  return old.some(({ free }) => free > 0) ? 'free' : old.some(({ claimed }) => claimed > 0) ? 'claimed' : undefined;
 }
 
 function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgment {
@@ -135,6 +147,14 @@ function hasUpdatedMatch(workload: GameWorkload | Deployment): boolean {
   return fleet?.revisions?.some(({ name, claimed }) => name === updateRevision && claimed > 0) === true;
 }
 
+/** `updatedReplicas` leaves out the free pods of an aborted revision, although they can be claimed until they are gone. */
+function findRemains(workload: GameWorkload | Deployment): Judgment['remains'] {
+  const { fleet, updateRevision } = (workload.kind === 'GameDeployment' && workload.status) || {};
+  const isOffered = fleet?.revisions?.some(({ name, free }) => name === updateRevision && free > 0);
+  if (isOffered || workload.status?.updatedReplicas) return 'pods';
+  return hasUpdatedMatch(workload) ? 'matches' : undefined;
+}
+
 function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Judgment {
   const { outcome, gate, revision, step } = rollout;
   const { conditions = [], availableReplicas = 0 } = workload.status ?? {};
@@ -161,7 +181,9 @@ function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Ju
   }
   const isAborted = outcome.reason === 'RolloutAborted';
   const [template, stable] = rollout.names.map((name) => (name ? hashOfRevision(name) : undefined));
-  return { ...findState(rollout), gate, revision, template, stable, step, isServing, isAvailable, isAborted, isDown };
+  const remains = isAborted && template !== stable ? findRemains(workload) : undefined;
+  const pods = { isServing, isAvailable, isDown, ...(remains && { remains }) };
+  return { ...findState(rollout), gate, revision, template, stable, step, isAborted, ...pods };
 }
 
 function findState({ outcome, isOpen, isPausedInSpec, gate }: Rollout): Pick<Judgment, 'state' | 'cause'> {

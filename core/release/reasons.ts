@@ -5,6 +5,8 @@ export const PHASE_BY_REASON = {
   UpdatingMembers: 'Progressing',
   /** Every member that is updating has nothing to do until players leave. */
   WaitingForPlayers: 'Progressing',
+  /** The stage has `waitForMatches`. */
+  WaitingForMatches: 'Progressing',
   RunningHook: 'Progressing',
   ConfirmingMembers: 'Progressing',
   Connecting: 'Progressing',

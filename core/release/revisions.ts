@@ -126,10 +126,11 @@ function classify({ released, previous }: MemberRecord, member: Member): MemberR
 
 /**
  * The first stage tests its own edits. That of a later stage joins the version only while the first stage can still
- * test it. Any other edit waits for a user.
+ * test it. A return needs no test in a rollback. Any other edit waits for a user.
  */
-function mayJoinVersion({ status, stages }: Draft, { index }: StageDraft, member: Member): boolean {
+function mayJoinVersion({ status, stages, records }: Draft, { index }: StageDraft, member: Member): boolean {
   if (status.completionTime !== undefined || status.abort !== undefined) return false;
+  if (status.rollback && classify(records.get(member.id)!, member) === 'Back') return true;
   if (index === 0 || stages.every((each) => each.status.startTime === undefined)) return true;
   const known = stages.slice(0, index + 1).flatMap((each) => each.status.images ?? []);
   return stages[0]?.status.phase === 'Updating' && hashImages([member]).every((image) => known.includes(image));
@@ -162,11 +163,14 @@ function decideRollback(draft: Draft): void {
   if (!confirmed) delete status.rollback;
   if (!confirmed || status.rollback) return;
   status.rollback = true;
+  // The first stage may have begun before that was known.
+  for (const each of stages)
+    if (each.status.phase === 'Updating' && !each.status.startTime) each.status.phase = 'Pending';
   announce(
     draft,
     'Normal',
     'RollbackStarted',
-    `Version ${status.version} is a rollback, without hooks, pauses and windows`,
+    `Version ${status.version} is a rollback: the last stage goes first, without hooks, pauses and windows`,
   );
 }
 

@@ -13,6 +13,10 @@ export interface RollbackJudgement {
   confirmed: boolean;
 }
 
+/** A rollback takes the last stage first, so it passes only through combinations of versions that have run. */
+export const inRunOrder = <T>(stages: T[], isRollback: boolean | undefined): T[] =>
+  isRollback ? stages.toReversed() : stages;
+
 export const findLastCompleted = (history: PastVersions = []): PastVersions[number] | undefined =>
   history.findLast(({ outcome }) => outcome === 'Completed');
 

@@ -1,7 +1,7 @@
 /** Advances a release through its stages, as far as its members allow, and returns what it then waits for. */
 import { toStep } from '../rollout/steps-hash.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
-import { admitMembers, isAdmissible, waitForUpdates } from './admission.ts';
+import { admitMembers, fillSlots, listAdmissible, waitForUpdates } from './admission.ts';
 import { pauseOf } from './bare-fields.ts';
 import { findClusterWait, findInvalidSpec, findSetupMistake, findUnsettledMembers } from './blockers.ts';
 import { describeCompletion } from './completion.ts';
@@ -18,15 +18,15 @@ import {
 } from './draft.ts';
 import { checkEvidence, isUntested, listUntestedImages, waitForEvidence } from './evidence.ts';
 import { abortMembers, findFailure, listFailed, nameMembersWithWorlds, retryMembers, startAbort } from './failures.ts';
-import { findRevertedMembers, hurryRollback } from './going-back.ts';
+import { findRevertedMembers, hurryRollback, waitForDirection } from './going-back.ts';
+import { waitForMatches } from './matches.ts';
 import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
 import { commandFor, describeUntested, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 export function advanceRelease(draft: Draft): Wait {
-  const hurried = hurryRollback(draft);
-  if (hurried !== undefined) return hurried;
+  hurryRollback(draft);
   if (draft.status.abort) return abortMembers(draft);
   const invalid = findInvalidSpec(draft);
   if (invalid !== undefined) return invalid;
@@ -47,10 +47,7 @@ export function advanceRelease(draft: Draft): Wait {
 
 /** A member can also wait after its stage's updates without an edit, as when it was moved to that stage. */
 function reopenStages(draft: Draft): void {
-  for (const stage of draft.stages) {
-    const waiting = stage.members.filter((member) => isAdmissible(draft, member));
-    repeatStage(draft, stage, waiting);
-  }
+  for (const stage of draft.stages) repeatStage(draft, stage, listAdmissible(draft, stage));
   checkEvidence(draft);
 }
 
@@ -79,11 +76,15 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   const failure = retries ?? failures[0] ?? findRevertedMembers(draft);
   // Without all members, neither the lack of a failure nor the limit of `maxFailed` is certain.
   if (clusterWait?.isUndecided) return clusterWait;
-  return failure ?? findFreeze(draft) ?? clusterWait ?? findSetupMistake(draft) ?? advancePart(draft, stage);
+  const halt = failure ?? findFreeze(draft) ?? clusterWait ?? findSetupMistake(draft) ?? waitForDirection(draft);
+  // An abort lets all members of the stage return, whatever keeps the stage from passing.
+  if (halt !== undefined && draft.status.hurried) fillSlots(draft, stage, listAdmissible(draft, stage));
+  return halt ?? advancePart(draft, stage);
 }
 
 function findFreeze(draft: Draft): Wait | undefined {
-  const { freeze } = draft.status;
+  const { freeze, hurried } = draft.status;
+  if (hurried) return undefined;
   return (
     freeze && {
       reason: 'PausedByUser',
@@ -111,7 +112,12 @@ function advancePart(draft: Draft, stage: StageDraft): Wait | undefined {
     case 'Pause':
       return runPause(draft, stage);
     default:
-      return waitForUpdates(draft, stage) ?? findUnsettledMembers(draft, stage) ?? confirmStage(draft, stage);
+      return (
+        waitForUpdates(draft, stage) ??
+        waitForMatches(draft, stage) ??
+        findUnsettledMembers(draft, stage) ??
+        confirmStage(draft, stage)
+      );
   }
 }
 

@@ -39,6 +39,7 @@ const EVENT_TYPES: Partial<Record<ReleaseReason, EventNote['type']>> = {
   PausedByStage: 'Normal',
   PausedByMember: 'Normal',
   WaitingForWindow: 'Normal',
+  WaitingForMatches: 'Normal',
   ReleaseCompleted: 'Normal',
 };
 

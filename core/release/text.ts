@@ -51,6 +51,8 @@ const SKIPPED_PARTS: Partial<Record<string, string>> = {
   failure: 'the failed hook of stage',
   pods: 'the check for pods in stage',
   pauses: "the members' pauses in stage",
+  matches: 'the wait for the matches of stage',
+  return: 'the wait for the return of stage',
 };
 
 /** Anything but a member is stored as `<what>:<name>`. */

@@ -88,6 +88,12 @@ export interface Judgment {
   hasUpdatedPods?: boolean;
   /** Grows with each decision of its rollout, and so orders its statuses. */
   sequence?: number;
+  /** The servers of a fleet that have another revision than its template's: some are free, or all are claimed. */
+  oldServers?: 'free' | 'claimed';
+  /** The ordinals that are held at another revision than its template's. */
+  heldOrdinals?: number[];
+  /** What an aborted member still has of its template: pods that take new players, or only running matches. */
+  remains?: 'pods' | 'matches';
   /** It needs pods, and none is available. */
   isDown?: boolean;
 }

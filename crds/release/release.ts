@@ -53,7 +53,9 @@ const specSchema = z.object({
     .array(stageSchema)
     .min(1)
     .max(MAX_STAGES)
-    .describe('The stages, in order. A member belongs to the first one that matches it.'),
+    .describe(
+      'The stages, in order. A rollback takes the last one first. A member belongs to the first one that matches it.',
+    ),
 });
 
 export type ReleaseSpec = z.infer<typeof specSchema>;

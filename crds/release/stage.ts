@@ -74,6 +74,12 @@ export const stageSchema = z.object({
     .describe(
       'Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`, and so does a `pause` without a value.',
     ),
+  waitForMatches: z
+    .boolean()
+    .optional()
+    .describe(
+      "Waits after the pause, until the stage's fleets have no match of another version. It applies in a rollback too.",
+    ),
   onFailure: z
     .enum(['pause', 'abort'])
     .optional()

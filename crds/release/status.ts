@@ -172,7 +172,7 @@ export const releaseStatusSchema = z.object({
     .optional()
     .describe('`Ready`, `Paused`, `Blocked` and `Stalled`.'),
   ...waitingFields,
-  currentStage: word.optional().describe('Name of the first stage that has not passed.'),
+  currentStage: word.optional().describe('Name of the first stage that has not passed, or in a rollback the last.'),
   startTime: timestamp.optional().describe('Time at which the release of this version began.'),
   completionTime: timestamp.optional().describe('Time at which the last stage passed.'),
   stages: z.array(stageStatusSchema).max(MAX_STAGES).optional().describe('One entry for each stage, in order.'),
@@ -180,6 +180,10 @@ export const releaseStatusSchema = z.object({
     .boolean()
     .optional()
     .describe('True if this version only returns members to revisions that were released before.'),
+  hurried: z
+    .boolean()
+    .optional()
+    .describe('True if `abort` has freed this rollback from `maxConcurrent` and from an earlier `pause`.'),
   revisions: z
     .array(memberRecordSchema)
     .max(MAX_MEMBER_RECORDS)
@@ -216,7 +220,7 @@ export const releaseStatusSchema = z.object({
     .max(MAX_LEFT_OUT)
     .optional()
     .describe(
-      'Workloads and clusters that appear to belong to this Release, but that it does not control or has left on another version.',
+      'Workloads and clusters that appear to belong to this Release, but that it does not control or that keep servers of another version.',
     ),
   leftOutCount: count
     .optional()

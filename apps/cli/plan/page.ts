@@ -274,5 +274,6 @@ function describeStage(stage: StagePreview, plans: ObjectPlan[]): string[] {
     ...(times.length > 0 ? [`only ${times.join(', or ')}`] : []),
     ...summarizeEffects(plans),
     ...describeChecks(stage),
+    ...(stage.waitForMatches ? ['then waits for the matches of other versions'] : []),
   ];
 }

@@ -73,7 +73,7 @@ test('lists only the first of many admitted members', () => {
 });
 
 test.each([
-  ['a', 'returns all members at once'],
+  ['a', "returns each stage's members at once"],
   ['b', "takes the stage's members to the last completed version again"],
 ])('in a rollback to a, with %s released, says that an abort %s', (released, effect) => {
   const revisions = [{ member: 'gamedeployment/lobby', change: 'Back' as const, revision: 'a', released }];

@@ -1,5 +1,6 @@
 /** Renders a Release for `holdfast get`. */
 
+import { inRunOrder } from '../../../core/release/rollback.ts';
 import { describePhase, describeSkipped } from '../../../core/release/text.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../../core/rollout/command-text.ts';
 import { formatAge } from '../../../core/util/age.ts';
@@ -149,7 +150,10 @@ function renderStages({ spec, status = {} }: Release, nowMs: number, width: numb
     spec.stages.find(({ name }) => name === stage.name)?.clusters?.join(', ') ?? LOCAL_CLUSTER,
   ]);
   const headings = ['', 'STEP', 'STAGE', 'STATE', 'UPDATED', 'UPDATING', 'FAILED', 'SINCE'];
-  return formatTable(hasClusters ? [...headings, 'CLUSTERS'] : headings, rows, { width, overflow: ['CLUSTERS'] });
+  return formatTable(hasClusters ? [...headings, 'CLUSTERS'] : headings, inRunOrder(rows, status.rollback), {
+    width,
+    overflow: ['CLUSTERS'],
+  });
 }
 
 function markOf({ name, phase, untested, failed }: StageStatus, status: ReleaseStatus): string {

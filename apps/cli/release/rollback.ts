@@ -4,7 +4,7 @@ import { boundCommand } from '../../../core/rollout/command-text.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { applyRollback, prepareRollback } from '../../client/release/rollback.ts';
-import { listEdited, type RollbackPlan } from '../../client/release/rollback-plan.ts';
+import { describeMatchWaits, listEdited, type RollbackPlan } from '../../client/release/rollback-plan.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { confirmWorlds } from '../confirm.ts';
 import { printWarnings } from '../output.ts';
@@ -75,10 +75,11 @@ function formatRollback(plan: RollbackPlan, dryRun: boolean): string {
     ];
   });
   return [
-    `${subject} ${dryRun ? 'would roll' : 'rolls'} back from version ${from} to ${to}, without the stages' hooks, pauses and windows.`,
+    `${subject} ${dryRun ? 'would roll' : 'rolls'} back from version ${from} to ${to} in this order, without the stages' hooks, pauses and windows.`,
     '',
     formatTable(['STAGE', 'RESTARTS', 'PODS', 'AT ONCE', 'MEMBERS'], rows),
     '',
+    ...describeMatchWaits(plan),
     ...hold,
   ].join('\n');
 }

@@ -12,6 +12,7 @@ const WAITS: Readonly<Record<string, Badge>> = {
   [NOT_OBSERVED.reason]: { tone: 'progressing', label: 'Pending' },
   WaitingForWindow: { tone: 'queued', label: 'Window closed' },
   PausedByStage: { tone: 'progressing', label: 'Timed pause' },
+  WaitingForMatches: { tone: 'progressing', label: 'Waiting for matches' },
   RunningHook: { tone: 'progressing', label: 'Running hook' },
 };
 

@@ -38,6 +38,7 @@ const PURPOSES: Partial<Record<string, Purposes>> = {
     skip: "pass the members' pauses for the rest of the stage",
   },
   WaitingForWindow: { skip: 'update this stage outside its windows' },
+  WaitingForMatches: { skip: 'go on while those matches run' },
   HookFailed: { retry: 'run the hook again', skip: 'continue without it', abort: ABORT },
   MembersFailed: { retry: 'restart the failed members', skip: 'continue without them', abort: ABORT },
 } satisfies Partial<Record<ReleaseReason, Purposes>>;
@@ -49,9 +50,10 @@ export const isAbortFaster = ({ rollback, revisions = [] }: ReleaseStatus): bool
 export function describeRollback(status: ReleaseStatus): string | undefined {
   if (!status.rollback || status.completionTime !== undefined) return undefined;
   const abort = isAbortFaster(status)
-    ? 'returns all members at once'
+    ? "returns each stage's members at once"
     : "takes the stage's members to the last completed version again";
-  return `Hooks, pauses and windows are skipped. The order, maxConcurrent and a freeze apply. An abort ${abort}`;
+  const pace = status.hurried ? `The abort ${abort}` : `A freeze and maxConcurrent apply. An abort ${abort}`;
+  return `The last stage goes first. Hooks, pauses and windows are skipped. ${pace}`;
 }
 
 function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
@@ -66,7 +68,7 @@ function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
     version,
     stage,
     step,
-    purpose: verb === 'abort' && isAbortFaster(status) ? 'return all members at once' : purpose,
+    purpose: verb === 'abort' && isAbortFaster(status) ? "return each stage's members at once" : purpose,
   }));
 }
 

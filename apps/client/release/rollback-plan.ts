@@ -43,7 +43,7 @@ export interface MemberReturn extends MemberHistory, Return {
 
 export interface RollbackPlan extends VersionChoice {
   release: Release;
-  /** In the order of the stages. */
+  /** In the order in which they go back. */
   members: MemberReturn[];
   /** Names the worlds that go back. It is among `warnings` too. */
   worlds?: string;
@@ -98,7 +98,7 @@ export function planRollback(
     else members.push({ ...history, ...way, stage });
   }
   if (problems.length > 0) throw toRefusal(release, problems);
-  members.sort((left, right) => left.stage - right.stage || inNameOrder(left.member, right.member));
+  members.sort((left, right) => right.stage - left.stage || inNameOrder(left.member, right.member));
   const plan = { ...choice, release, members, warnings: [] };
   const synced = listEdited(plan, isGitOpsManaged);
   if (synced.length > 0 && !scope.isGitOpsSuspended)
@@ -162,6 +162,13 @@ function findReturn(
     : { template, pods, ...(restoration && { ...restoration, revision: entry.name }) };
 }
 
+export const describeMatchWaits = ({ release, from }: RollbackPlan): string[] =>
+  release.spec.stages
+    .toReversed()
+    .flatMap(({ name, waitForMatches }) =>
+      waitForMatches ? `Stage ${name} waits for the matches of version ${from}.` : [],
+    );
+
 export const needsEdit = ({ to }: VersionChoice, { template, member }: MemberReturn): boolean =>
   template !== undefined || member.version !== to;
 
@@ -204,7 +211,10 @@ function listWarnings(plan: RollbackPlan, gone: string[], excluded: string[]): s
       ? [...notes.slice(0, MAX_NAMED), `and ${notes.length - MAX_NAMED} more ConfigMaps`]
       : notes),
     ...warn(gone, 'deleted or no longer members, and not restored'),
-    ...warn(excluded, `excluded, so their stages wait until you give them version ${to} or skip them`),
+    ...warn(
+      excluded,
+      `excluded, so their stages and all earlier ones wait until you give them version ${to} or skip them`,
+    ),
     ...warn(
       listEdited(plan, isHelmManaged),
       `Helm still has version ${from}, and an upgrade with the same values applies it again`,

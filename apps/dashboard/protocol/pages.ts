@@ -153,6 +153,8 @@ export interface GridCell {
 
 export interface StageRow {
   name: string;
+  /** In `spec.stages`. A rollback lists the last stage first. */
+  index: number;
   badge: Badge;
   isCurrent: boolean;
   /** Its concurrency, windows, hook and pause. */

@@ -86,7 +86,6 @@ describe.each(variants(['resume', 'abort']))('a revert during a freeze', (verb) 
     await untilTags(cluster, 'a:2 b:2 c:2 t:2');
     await cluster.holdfast(verb, 'release/r', '--version=1');
     await untilTags(cluster, 'a:1 b:1 c:1 t:1');
-    if (verb === 'abort') await cluster.holdfast('resume', 'release/r');
     expect((await untilRelease(cluster, 'r', 'ReleaseCompleted')).status?.rollback).toBe(true);
 
     const starts = findUpdateStarts(

@@ -80,7 +80,7 @@ test('it undoes a completed and an unfinished version, and never its own work', 
   expect(await rollBack('--version', '2')).toMatch(/^1: .*its version is 3, not 2/);
   await cluster.holdfast('pause', 'release/r');
   const output = await rollBack();
-  expect(output).toMatch(/^0: .*from version 3 to 1.*test +1 of 1.*live +0 of 2.*A freeze holds/s);
+  expect(output).toMatch(/^0: .*from version 3 to 1.*live +0 of 2.*test +1 of 1.*A freeze holds/s);
   await untilRelease(cluster, 'r', 'PausedByUser');
   await cluster.waitFor('gamedeployment/lobby', 'Paused');
   expect(await readImages(cluster)).toEqual({ lobby: 'game:3', web: 'game:1', world: 'game:1' });

@@ -124,7 +124,8 @@ test.each<[string, Log, string]>([
     'a a:admission',
   ],
   ['two returns at once', firstStage({}).revert().goBack('a', 'admit').goBack('b', 'admit'), 'a b a b:maxConcurrent'],
-  ['a return before its stage', firstStage({}).update('c').revert().goBack('c', 'admit'), 'a b c c:stage'],
+  ['a return of the last stage', firstStage({}).update('c').revert().goBack('c', 'admit'), 'a b c c'],
+  ['a return before a later stage', firstStage({}).update('c').revert().goBack('a', 'admit'), 'a b c a:stage'],
   ['returns by abort', firstStage({}).revert().goBack('a', 'abort').goBack('b', 'abort'), 'a b'],
 ])('judges %s', (_, log, expected) => {
   expect(log.starts).toBe(expected);

@@ -1,7 +1,7 @@
 /**
  * Checks in the audit log that no member of a Release began its update before its stage, outside a window or above
  * `maxConcurrent`. It shares no code with the controller, and reads neither the Release's status nor a member's.
- * Going back needs an admission and a slot, unless it is an abort, but no hook, pause or window.
+ * Going back needs an admission and a slot, unless it is an abort, but no hook, pause or window. It takes the last stage first.
  * It covers one Release in one namespace, with `matchLabels` selectors, and knows no `skip` or `promote`.
  */
 import type { Command } from '../../../crds/command.ts';
@@ -88,7 +88,9 @@ class OrderChecker {
     const forward = stages.slice(0, index).flatMap((each, at) => this.#checkPassed(each, at, atMs));
     if (stage.windows?.some((window) => isOpen(window, atMs)) === false) forward.push('window');
     // A member that is reverted by itself halts the release, and returns whatever its stage.
-    const violations = forward.filter((rule) => !member.isGoingBack || (rule === 'stage' && member.hasNewVersion));
+    const later = member.hasNewVersion ? stages.slice(index + 1) : [];
+    const isEarly = later.some((each, at) => this.#checkPassed(each, index + 1 + at, atMs).includes('stage'));
+    const violations: OrderRule[] = member.isGoingBack ? (isEarly ? ['stage'] : []) : forward;
     if (member.isGoingBack && !member.isAdmitted) violations.push('admission');
     const slots = resolve(stage.maxConcurrent ?? 1, peers.length, Math.ceil);
     if (concurrent > slots + countToleratedFailures(stage, peers)) violations.push('maxConcurrent');

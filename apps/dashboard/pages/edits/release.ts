@@ -8,7 +8,12 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../../../kubernetes/client.ts';
 import { OperationError } from '../../../client/errors.ts';
 import { applyRollback, prepareRollback } from '../../../client/release/rollback.ts';
-import { type MemberReturn, needsEdit, type RollbackPlan } from '../../../client/release/rollback-plan.ts';
+import {
+  describeMatchWaits,
+  type MemberReturn,
+  needsEdit,
+  type RollbackPlan,
+} from '../../../client/release/rollback-plan.ts';
 import { type Comparison, readTemplateDiff } from '../../../client/revisions/template-diff.ts';
 import type { TargetKey } from '../../protocol/pages.ts';
 import { type EditOptions, toSentences } from './check.ts';
@@ -66,8 +71,9 @@ function toComparison({ object, template }: MemberReturn): Comparison | undefine
   };
 }
 
-function describeEffects({ release: { spec, status }, members }: RollbackPlan): string[] {
-  const stages = [...Map.groupBy(members, ({ stage }) => spec.stages[stage])].map(([stage, all]) => {
+function describeEffects(plan: RollbackPlan): string[] {
+  const { spec, status } = plan.release;
+  const stages = [...Map.groupBy(plan.members, ({ stage }) => spec.stages[stage])].map(([stage, all]) => {
     const restarted = all.filter(({ pods }) => pods > 0);
     const place = stage === undefined ? 'Outside the stages' : `Stage ${stage.name}`;
     if (restarted.length === 0) return `${place}: no pod changes.`;
@@ -76,8 +82,9 @@ function describeEffects({ release: { spec, status }, members }: RollbackPlan): 
     return `${place}: ${pods} ${pods === 1 ? 'pod goes' : 'pods go'} back, in ${names}.`;
   });
   return [
-    "The members go back in stages, without the stages' hooks, pauses and windows.",
+    "The members go back in this order, without the stages' hooks, pauses and windows.",
     ...stages,
+    ...describeMatchWaits(plan),
     ...(status?.freeze ? ['The Release is frozen, so nothing goes back until you unfreeze it.'] : []),
   ];
 }

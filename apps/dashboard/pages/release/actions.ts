@@ -75,7 +75,7 @@ function listEndings(release: Release): Action[] {
     consequence: `Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
   const back = isAbortFaster(status)
-    ? 'All members return to the last completed version at once, regardless of maxConcurrent and a freeze.'
+    ? 'The members return to the last completed version, a whole stage at once, regardless of maxConcurrent and a freeze.'
     : `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`;
   const abort: Action = {
     verb: 'abort',

@@ -2,6 +2,7 @@
 
 import { selectorOf } from '../../../../core/release/bare-fields.ts';
 import { clustersOf, isInStage, skipKey } from '../../../../core/release/draft.ts';
+import { inRunOrder } from '../../../../core/release/rollback.ts';
 import { describePhase } from '../../../../core/release/text.ts';
 import { formatLabelSelector } from '../../../../core/util/label-selector.ts';
 import { printable } from '../../../../core/util/printable.ts';
@@ -26,7 +27,7 @@ export function toStageRows(release: Release, badge: Badge, local: Row[]): Stage
   );
   // After an edit of the version, the status is still about the previous one.
   const stages = status.version === spec.version ? status.stages : undefined;
-  return spec.stages.map((stage) => {
+  const rows = spec.stages.map((stage, index) => {
     const stageStatus = stages?.find(({ name }) => name === stage.name);
     const isCurrent = stageStatus !== undefined && stage.name === status.currentStage;
     const cells = clustersOf(stage).map((cluster) => {
@@ -36,8 +37,9 @@ export function toStageRows(release: Release, badge: Badge, local: Row[]): Stage
     const own = isCurrent ? badge : judgeStage(stageStatus);
     const labels = [`${RELEASE_LABEL}=${release.metadata.name}`, formatLabelSelector(selectorOf(stage))];
     const selector = labels.filter(Boolean).join();
-    return { name: stage.name, badge: own, isCurrent, selector, rules: describeRules(stage), cells };
+    return { name: stage.name, index, badge: own, isCurrent, selector, rules: describeRules(stage), cells };
   });
+  return inRunOrder(rows, stages && status.rollback);
 }
 
 const judgeStage = (stage: StageStatus | undefined): Badge =>
@@ -101,7 +103,7 @@ function toTiles(members: Row[]): GridCell['tiles'] {
     }));
 }
 
-function describeRules({ maxConcurrent = 1, windows, hook, pause }: Stage): string[] {
+function describeRules({ maxConcurrent = 1, windows, hook, pause, waitForMatches }: Stage): string[] {
   const duration = pause?.duration;
   const length = typeof duration === 'number' ? formatDuration(1000 * duration) : duration;
   return [
@@ -113,5 +115,6 @@ function describeRules({ maxConcurrent = 1, windows, hook, pause }: Stage): stri
     ),
     ...(hook ? [`Then hook \`${hook.templateName}\``] : []),
     ...(pause === undefined ? [] : [length === undefined ? 'Then wait for resume' : `Then wait ${length}`]),
+    ...(waitForMatches ? ['Then wait for old matches'] : []),
   ];
 }

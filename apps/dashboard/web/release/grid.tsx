@@ -15,10 +15,10 @@ export const Grid = ({ page: { clusters, stages, detail, namespace } }: { page: 
       <table class="grid" style={{ '--clusters': clusters.length }}>
         <Headings headings={['Stage', ...clusters.map(labelOf)]} />
         <tbody>
-          {stages.map((stage, index) => (
+          {stages.map((stage) => (
             <Stage
               key={stage.name}
-              {...{ stage, index, clusters }}
+              {...{ stage, clusters }}
               allUrl={overviewUrl({ namespace, search: stage.selector })}
             />
           ))}
@@ -30,16 +30,15 @@ export const Grid = ({ page: { clusters, stages, detail, namespace } }: { page: 
 
 interface StageProps {
   stage: StageRow;
-  index: number;
   clusters: string[];
   allUrl: string;
 }
 
-const Stage = ({ stage, index, clusters, allUrl }: StageProps): JSX.Element => (
+const Stage = ({ stage, clusters, allUrl }: StageProps): JSX.Element => (
   <tr class={`tone-${stage.badge.tone}`} aria-current={stage.isCurrent && 'step'}>
     <th scope="row">
       <span class="stage-name">
-        <span class="stage-number">{index}</span>
+        <span class="stage-number">{stage.index}</span>
         {stage.name}
       </span>
       <StateBadge badge={stage.badge} />

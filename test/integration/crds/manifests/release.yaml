@@ -21,6 +21,7 @@ spec:
       clusters: [local, eu]
       maxConcurrent: 10%
       maxFailed: 1
+      waitForMatches: true
       windows: [{ days: [Tue], start: "04:00", minutes: 180, timeZone: Europe/Berlin }]
 status:
   waiting:
@@ -34,6 +35,7 @@ status:
   observedGeneration: 1
   version: "1.42"
   phase: Aborted
+  hurried: true
   conditions:
     - {
         type: Ready,
