@@ -92,7 +92,7 @@ export const STATUS_OPTIONS: Readonly<Record<string, StatusOptions>> = {
   PlayerGuard: { described: { 'status.servers': ['state', 'waiting'] } },
   Release: {
     internal: {
-      status: ['outages', 'retrying', 'resuming', 'hookRuns', 'lastCommand', 'lastCommandTime', 'admitted'],
+      status: ['outages', 'retrying', 'resuming', 'hookRuns', 'lastCommand', 'lastCommandTime', 'admitted', 'hurried'],
       'status.abort': ['delivered'],
       'status.stages': ['superseded', 'images', 'untestedImages', 'interrupted'],
       'status.revisions': ['reverted', 'earlier'],

@@ -13547,7 +13547,7 @@ spec:
                   minItems: 1
                   maxItems: 32
                   type: array
-                  description: The stages, in order. A member belongs to the first one that matches it.
+                  description: The stages, in order. A rollback takes the last one first. A member belongs to the first one that matches it.
                   items:
                     type: object
                     required:
@@ -13737,6 +13737,9 @@ spec:
                             maximum: 2147483647
                             maxLength: 64
                             x-kubernetes-int-or-string: true
+                      waitForMatches:
+                        description: Waits after the pause, until the stage's fleets have no match of another version. It applies in a rollback too.
+                        type: boolean
                       onFailure:
                         description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions.
                         type: string
@@ -13881,7 +13884,7 @@ spec:
                       type: string
                       maxLength: 64
                 currentStage:
-                  description: Name of the first stage that has not passed.
+                  description: Name of the first stage that has not passed, or in a rollback the last.
                   type: string
                   maxLength: 64
                 startTime:
@@ -14051,6 +14054,9 @@ spec:
                 rollback:
                   description: True if this version only returns members to revisions that were released before.
                   type: boolean
+                hurried:
+                  description: True if `abort` has freed this rollback from `maxConcurrent` and from an earlier `pause`.
+                  type: boolean
                 revisions:
                   description: The revisions of each member. A workload's revision is given by the hash at the end of its name.
                   maxItems: 2000
@@ -14154,7 +14160,7 @@ spec:
                           type: string
                           maxLength: 259
                 leftOut:
-                  description: Workloads and clusters that appear to belong to this Release, but that it does not control or has left on another version.
+                  description: Workloads and clusters that appear to belong to this Release, but that it does not control or that keep servers of another version.
                   maxItems: 50
                   type: array
                   items:

@@ -46,7 +46,7 @@ async function listStates({ stack, namespace }: SharedOperator): Promise<Pod[][]
         replay.apply(change, { isOurs: false, atMs: write.respondedMs, minReadySeconds: 0 });
         pods.set(change.uid, change.after);
       }
-      return [...pods].flatMap(([uid, pod]) => (replay.get(uid) && isActive(pod) ? pod : []));
+      return [...pods.values()].filter(isActive);
     });
 }
 
