@@ -125,7 +125,7 @@ test('the status names a held zone and an old match, and a revert under a new na
   await apply('2', '2', [1]);
   await untilRelease(studio, 'game', 'ReleaseCompleted');
   expect(await studio.holdfast('get', 'release/game')).toMatch(
-    /gamestatefulset\/zone +HeldOrdinals +These ordinals are held.*gamedeployment\/match +OldMatches/s,
+    /gamestatefulset\/zone +HeldOrdinals\s+These ordinals are held at another version: 1.*gamedeployment\/match +OldMatches/s,
   );
 
   await apply('3', '1', [1]);
