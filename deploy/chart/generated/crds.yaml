@@ -2143,6 +2143,13 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
+                    canaryShare:
+                      description: The update revision's share of the new matches, while that is below 100%. A number is out of all free and claimed pods.
+                      minimum: 0
+                      maximum: 2147483647
+                      maxLength: 12
+                      pattern: ^0*([0-9]{1,2}|100)%$
+                      x-kubernetes-int-or-string: true
                     halted:
                       description: True while a rollout is stopped, so that claimed pods are replaced with the stable revision.
                       type: boolean
