@@ -98,6 +98,7 @@ export const READY_REASONS = {
   ConfigChanging: WAIT,
   Deleting: WAIT,
   PartitionReached: { needs: 'decision', isFromSpec: true },
+  ScaleInHeld: { needs: 'decision', isFromSpec: true, label: 'Scale-in held' },
   PausedByUser: RESUMABLE,
   PausedByCanaryPauseStep: RESUMABLE,
   PausedByLostRun: RESUMABLE,

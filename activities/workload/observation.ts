@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import { hasConfig } from '../../core/config-maps/template.ts';
-import { recordedHoldsOf } from '../../core/pods/held-ordinals.ts';
+import { recordedHoldsOf, releasedOrdinalsOf } from '../../core/pods/held-ordinals.ts';
 import { readChangeCause } from '../../core/rollout/change.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
-import { toSafeguards } from '../../core/rollout/safeguards.ts';
+import { toSafeguards, withReleased } from '../../core/rollout/safeguards.ts';
 import { hashSteps, stepsOf, toSteps } from '../../core/rollout/steps-hash.ts';
 import {
   PAUSED_AT_ANNOTATION,
@@ -33,7 +33,7 @@ import { recoverRollout } from './recover-rollout.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { ObserveRequest, RolloutSpec, WorkloadObservation } from './types.ts';
 
-/** Hashes the annotations and the label through which users control the workload, its ConfigMaps, and the revisions of its held ordinals. None raises the generation. */
+/** Hashes the annotations and the label through which users control the workload, its ConfigMaps, and the revisions of its held and released ordinals. None raises the generation. */
 export function hashTriggerAnnotations(workload: GameWorkload): string {
   const { metadata, status } = workload;
   const { annotations = {} } = metadata;
@@ -47,6 +47,7 @@ export function hashTriggerAnnotations(workload: GameWorkload): string {
     ...(release ? [[RELEASE_LABEL, release]] : []),
     ...(status?.config ? [status.config] : []),
     ...recordedHoldsOf(workload),
+    ...releasedOrdinalsOf(workload.status),
   ];
   return createHash('sha256').update(JSON.stringify(all)).digest('hex').slice(0, 16);
 }
@@ -112,7 +113,7 @@ export function buildObservation(
   const skipReason = findWorkloadSkipReason(input);
   const partition = getActiveSpecPartition(input);
   const { spec, ...identity } = identityOf(workload);
-  const safeguards = plan.worlds.withSafeguard(spec.safeguards);
+  const safeguards = plan.worlds.withSafeguard(withReleased(spec.safeguards, plan.counts));
   return {
     ...identity,
     spec: safeguards ? { ...spec, safeguards } : spec,

@@ -21,7 +21,7 @@ import { describeTrouble, readTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { findRole } from '../client/revisions/history.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
-import { describeHolds } from '../client/workload/held-ordinals.ts';
+import { describeHolds, describeReleased } from '../client/workload/held-ordinals.ts';
 import { describeOtherImages } from '../client/workload/other-images.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
 import { renderAddresses } from './addresses-table.ts';
@@ -92,12 +92,13 @@ function renderWorkloadHeader({ workload }: RolloutOverview): string[] {
   const claims = describeClaims(workload);
   const traffic = status.traffic ? [`Traffic: ${describeTraffic(status.traffic)}`] : [];
   const share = describeShare(workload);
-  const holds = describeHolds(workload);
+  const [holds, released] = [describeHolds(workload), describeReleased(workload)];
   return [
     header,
     ...(claims === undefined ? [] : [`Pods: ${claims}`]),
     ...(share === undefined ? [] : [`New matches: ${share}`]),
     ...(holds ? [`Held: ${holds}`] : []),
+    ...(released ? [`Released, before: ${released}`] : []),
     ...traffic,
   ];
 }

@@ -11,6 +11,7 @@ import type { Cause } from '../cause.ts';
 import { deploymentNameOf } from '../deployment/replica-sets.ts';
 import { resolveReplicas } from '../kinds.ts';
 import { examinePod } from '../outcome/pod-trouble.ts';
+import { withKeptReplicas } from '../pods/held-ordinals.ts';
 import { firstOrdinals, ordinalPodName } from '../pods/ordinals.ts';
 import { hasLeftServices, isActive, isReady, isScheduled, isTerminating } from '../pods/predicates.ts';
 import { holdsUpDrains } from '../pods/protected.ts';
@@ -43,7 +44,8 @@ export const isOrderedSet = (creator: Creator): boolean =>
 function listPodNames(creator: Creator): string[] {
   if (!hasOrdinals(creator)) return [];
   const [start = 0, reserved] = isGame(creator) ? [0, creator.spec.reserveOrders] : [creator.spec.ordinals?.start];
-  const ordinals = firstOrdinals(resolveReplicas(creator.spec), new Set(reserved));
+  const { spec } = creator.kind === 'GameStatefulSet' ? withKeptReplicas(creator) : creator;
+  const ordinals = firstOrdinals(resolveReplicas(spec), new Set(reserved));
   return ordinals.map((ordinal) => ordinalPodName(creator.metadata.name, start + ordinal));
 }
 

@@ -1,4 +1,5 @@
 /** Decides what a lifecycle hook is told about a stop, and whether a run for one stop counts for another. */
+
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { HookCause } from '../../crds/hook-cause.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -6,6 +7,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isListedForDeletion } from '../claims/claim.ts';
 import { referencesArgument } from '../hooks/template.ts';
 import { resolveReplicas } from '../kinds.ts';
+import { withKeptReplicas } from '../pods/held-ordinals.ts';
 import { causeOfMark, getMoveMark, type Mark } from '../pods/marks.ts';
 import { lastOrdinal, ordinalOf } from '../pods/ordinals.ts';
 
@@ -24,7 +26,7 @@ export const occasionOfMark = (mark: Pick<Mark, 'kind' | 'cause' | 'replicas'>):
 function isCondemned(pod: Pod, workload: WorkloadOrGuard): boolean {
   if (workload.kind !== 'GameStatefulSet') return isListedForDeletion(pod, workload);
   const ordinal = ordinalOf(workload.metadata.name, pod.metadata.name) ?? 0;
-  const [replicas, reserved] = [resolveReplicas(workload.spec), new Set(workload.spec.reserveOrders)];
+  const [replicas, reserved] = [resolveReplicas(withKeptReplicas(workload).spec), new Set(workload.spec.reserveOrders)];
   return replicas === 0 || reserved.has(ordinal) || ordinal > lastOrdinal(replicas, reserved);
 }
 

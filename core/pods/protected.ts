@@ -1,7 +1,9 @@
 /** Tells whose pods are protected from evictions and deletions. */
+
 import type { WorkloadOrGuard } from '../../crds/game-workload.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { resolveReplicas } from '../kinds.ts';
+import { withKeptReplicas } from './held-ordinals.ts';
 import { listWorldsFor } from './worlds.ts';
 
 /** Whether a drain has matches, players or a hook to wait for. */
@@ -14,5 +16,5 @@ export const hasEvictionsReviewed = (workload: WorkloadOrGuard): boolean =>
   holdsUpDrains(workload) ||
   (workload.kind === 'GameStatefulSet' &&
     workload.spec.podManagementPolicy !== 'Parallel' &&
-    resolveReplicas(workload.spec) > 1 &&
+    resolveReplicas(withKeptReplicas(workload).spec) > 1 &&
     listWorldsFor(workload, '', workload.spec.template?.spec ?? { containers: [] }).length > 0);

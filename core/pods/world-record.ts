@@ -4,7 +4,7 @@ import type { PodSpec } from '../../crds/kubernetes.ts';
 import type { WorldGroup } from '../../crds/worlds.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
 import { truncateList } from '../util/truncate.ts';
-import { heldOrdinalsOf } from './held-ordinals.ts';
+import { heldOrdinalsOf, releasedOrdinalsOf, withKeptReplicas } from './held-ordinals.ts';
 import { firstOrdinals, ordinalOf, ordinalPodName } from './ordinals.ts';
 import { describeWorld, listWorldsFor } from './worlds.ts';
 
@@ -22,7 +22,7 @@ export const placeOf = (workload: GameWorkload, pod: string): number =>
 
 export const listPlaces = (workload: GameWorkload): number[] =>
   isGameStatefulSet(workload)
-    ? firstOrdinals(resolveReplicas(workload.spec), new Set(workload.spec.reserveOrders))
+    ? firstOrdinals(resolveReplicas(withKeptReplicas(workload).spec), new Set(workload.spec.reserveOrders))
     : [SHARED];
 
 /** Whether the workload has a world that older versions must stay away from. */
@@ -96,4 +96,11 @@ export function warnAboutReturn(
   const warning = `This starts ${revision} on ${names}. It may not read what a newer version has written there.`;
   const command = rollbackWithWorldsCommand(workload);
   return command ? `${warning} To restore its backups too, use \`${command} --to-revision ${revision}\`.` : warning;
+}
+
+/** The same for an abort, which returns released ordinals to revisions of their own. */
+export function warnAboutWorldsOfAbort(workload: GameWorkload): string | undefined {
+  const record = readWorldRecord(workload);
+  if (!releasedOrdinalsOf(workload.status).some(({ ordinal }) => record.has(ordinal))) return warnAboutReturn(workload);
+  return `This starts older versions on ${nameWorlds(workload, record.keys())}. They may not read what newer ones have written there.`;
 }

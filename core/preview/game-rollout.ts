@@ -2,7 +2,7 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isHeldPod } from '../pods/held-ordinals.ts';
+import { isHeldPod, releasedOrdinalsOf } from '../pods/held-ordinals.ts';
 import { isReady, revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
@@ -23,6 +23,8 @@ type Input = PlanInput<GameWorkload>;
 
 const listFollowingPods = ({ workload, pods }: Input): Pod[] =>
   unclaimedOf(pods).filter((pod) => !isHeldPod(workload, pod));
+
+const hasReleased = ({ workload }: Input): boolean => releasedOrdinalsOf(workload.status).length > 0;
 
 function readWorkflowState(live: GameWorkload | undefined, input: Input): WorkloadState {
   const { stableRevision, pods, controllerRevisions = [] } = input;
@@ -87,6 +89,8 @@ function describeRollout(
       ? { state: 'staysAborted', ...revisions }
       : { state: 'continues', ...revisions, backgroundHook };
   }
+  if (fromRevision === toRevision && !open && hasReleased(input) && isAborted(live?.status))
+    return { state: 'staysAborted', ...revisions };
   if (fromRevision === toRevision) return { state: 'rollsBack', ...revisions, supersedes: open };
   const skipReason = findWorkloadSkipReason({
     ...input,
@@ -98,6 +102,7 @@ function describeRollout(
 function awaitsAdmission(live: GameWorkload | undefined, input: Input, rollout: RolloutPreview | undefined): boolean {
   if (rollout === undefined || rollout.state === 'staysAborted') return false;
   if (rollout.state === 'starts') return true;
+  if (hasReleased(input) && live?.status?.release === undefined) return true;
   if (rollout.supersedes === undefined) return live?.status?.release?.gate === 'Waiting';
   return !isAborted(live?.status) && listFollowingPods(input).some((pod) => revisionOf(pod) !== rollout.toRevision);
 }

@@ -9,7 +9,14 @@ import { hasConfig, withRevisionTemplate } from '../config-maps/template.ts';
 import { UserFacingError } from '../errors.ts';
 import { getLifecycleHook } from '../hooks/lifecycle.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
-import { heldOrdinalsOf, isHeldPod, listHolds } from '../pods/held-ordinals.ts';
+import {
+  describeScaleInHold,
+  heldOrdinalsOf,
+  isHeldPod,
+  isReleasedPod,
+  listHolds,
+  withKeptReplicas,
+} from '../pods/held-ordinals.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import type { ReadyReader } from '../pods/in-place/gate-need.ts';
 import { REMOVE_POST_UPDATE_MARK } from '../pods/marks.ts';
@@ -29,6 +36,7 @@ import { stepsOf } from '../rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION } from '../well-known-keys.ts';
 import { isOrdered } from '../workload/plan/game-stateful-set/limits.ts';
 import type { Blocker, NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
+import { listReleased } from '../workload/released-ordinals.ts';
 import { recoverStable } from '../workload/stable-revision.ts';
 import { countWantedPods, unclaimedOf, warnAboutClaims, warnAboutHostPorts, withoutExpiry } from './claims.ts';
 import { outlineGameRollout } from './game-rollout.ts';
@@ -77,7 +85,7 @@ export function checkPreviewSize({ live, applied }: Pick<GameWorkloadState, 'liv
 
 export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   const live = state.live && restoreBarePauses(state.live);
-  const observed = withPlayerLabels(buildInput(state));
+  const observed = withPlayerLabels(withZones(buildInput(state), live));
   const { workload, pods } = observed;
   const { hasNeverServed, ...outline } = outlineGameRollout(live, observed);
   const { rollout, stableRevision } = outline;
@@ -87,10 +95,12 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     { ...withoutWaits(observed), stableRevision, hasNeverServed },
     { scaleIn, exactPodVisits: state.exactPodVisits },
   );
+  const released = rollout?.state === 'staysAborted' ? 'return' : 'update';
+  const scaleInHold = describeScaleInHold({ ...state.applied, status: workload.status } as GameWorkload, pods);
   const phases = listPhases(outline).map(({ allowance, step }) => ({
     step,
     allowance,
-    ...(allowance && simulation.run(allowance)),
+    ...(allowance && simulation.run({ ...allowance, released })),
   }));
   const steps = phases
     .map(({ step, events = [] }): PreviewStep => ({ pods: groupEvents(events), ...step }))
@@ -102,7 +112,8 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   const stall = missingCanary ? [missingCanary.message] : findStall(observed, plan!);
   const { held = [], outdated = [] } = Object.groupBy(
     unclaimedOf(simulation.pods).filter((pod) => revisionOf(pod) !== allowance?.revision),
-    (pod) => (isHeldPod(workload, pod) ? 'held' : 'outdated'),
+    (pod) =>
+      isHeldPod(workload, pod) || (released === 'return' && isReleasedPod(workload, pod)) ? 'held' : 'outdated',
   );
   const prewarm = outline.waits.includes('Prewarm') ? parsePrewarmSettings(workload) : undefined;
   const totals = countActions(steps);
@@ -131,6 +142,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     ],
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),
+      ...(scaleInHold ? [scaleInHold] : []),
       ...warnAboutVolumes(live, workload),
       ...warnAboutWorlds(live, workload, state.controllerRevisions, rollout),
       ...warnAboutPlayers(workload, state.pods),
@@ -194,6 +206,14 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
     nowMs,
     seed: '',
   };
+}
+
+/** Adds what the held and released ordinals mean for the apply. */
+function withZones(input: Input, live: GameWorkload | undefined): Input {
+  const workload = withKeptReplicas(input.workload);
+  const releasedOrdinals = listReleased({ ...input, workload: { ...workload, status: live?.status } as GameWorkload });
+  if (releasedOrdinals.length === 0) return { ...input, workload };
+  return { ...input, workload: { ...workload, status: { ...workload.status, releasedOrdinals } } as GameWorkload };
 }
 
 /** Without an update under way, pods beyond `replicas` belong to an earlier scale-in that waits for its hooks. */

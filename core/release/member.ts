@@ -15,7 +15,7 @@ import { readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { isFailure, readAttention } from '../outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
-import { countHeldReplicas, recordedHoldsOf } from '../pods/held-ordinals.ts';
+import { countHeldReplicas, recordedHoldsOf, updatesOnlyReleased } from '../pods/held-ordinals.ts';
 import { protectsWorlds } from '../pods/world-record.ts';
 import { hasOpenRollout } from '../rollout/release-gate.ts';
 import { targetsFormerStable } from '../rollout/skip-steps.ts';
@@ -88,6 +88,8 @@ function judgeGameMember(workload: GameWorkload): Judgment {
   const held = recordedHoldsOf(workload).filter(({ revision = updateRevision }) => revision !== updateRevision);
   if (held.length > 0) judgment.heldOrdinals = held.map(({ ordinal }) => ordinal);
   if (judgment.gate === undefined) return judgment;
+  if (judgment.state === 'Waiting' && updatesOnlyReleased(status))
+    return { ...judgment, state: 'Current', gate: undefined, hasWaitingZones: true };
   return {
     ...judgment,
     ...(release?.withdrawn && { gate: 'Admitted' }),

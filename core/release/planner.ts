@@ -24,6 +24,7 @@ import { reportLeftOut } from './left-out.ts';
 import { findCommandFailure, planCommands } from './member-commands.ts';
 import { forgetEndedPauses, promoteRollback } from './member-steps.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
+import { admitReleasedZones } from './released-zones.ts';
 import { recordRevisions } from './revisions.ts';
 import { findUnwantedHookRuns } from './stage-hook.ts';
 import { advanceRelease } from './stages.ts';
@@ -60,7 +61,7 @@ export function planDraft(draft: Draft): ReleasePlan {
   forgetEndedPauses(draft);
   trackOutages(draft);
   for (const stage of draft.stages) delete stage.status.nextWindowTime;
-  const position = advanceRelease(draft);
+  const position = admitReleasedZones(draft, advanceRelease(draft));
   admitRevertedMembers(draft);
   promoteRollback(draft);
   const wait = withCommandFailure(draft, position);

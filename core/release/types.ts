@@ -65,6 +65,8 @@ export interface Judgment {
   stable?: string;
   /** The index of its canary step. Absent after the last one. */
   step?: number;
+  /** It is `Current`, but has released ordinals that wait for an admission. */
+  hasWaitingZones?: true;
   /** Its rollout returns to a revision that was stable earlier, without steps. */
   isRollingBack?: boolean;
   /** It has an available pod, or is a VM that is ready. */

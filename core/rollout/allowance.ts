@@ -4,6 +4,7 @@ import type { TrafficField } from '../../crds/canary-step.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { withoutUndefined } from '../util/plain-json.ts';
 import {
+  hasReleasedOrdinals,
   isAbortWithheld,
   isAwaitingAdmission,
   isMemberReturn,
@@ -85,8 +86,16 @@ export function mayGrow(before: Allowance, after: Allowance): boolean {
 export const needsCanary = ({ allowance }: RolloutState): boolean =>
   !keepsAllOld(allowance) || allowance.traffic !== undefined;
 
-/** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
+/** The last allowance stays in force, but must not cover the ordinals that are released later. */
 export function allowanceOf(state: RolloutState): Allowance {
+  const allowance = basicAllowanceOf(state);
+  if (!hasReleasedOrdinals(state) || state.closed) return allowance;
+  const isReturning = state.aborted ? !isAbortWithheld(state) : state.release?.isReturning;
+  return { ...allowance, released: isReturning ? 'return' : 'update' };
+}
+
+/** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
+function basicAllowanceOf(state: RolloutState): Allowance {
   if (isAbortWithheld(state))
     return { revision: state.toRevision, ...effectiveSplit(state.steps, state.stepIndex), paused: true };
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
@@ -124,6 +133,7 @@ export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.revision === right.revision &&
   canonicalJson(splitOf(left)) === canonicalJson(splitOf(right)) &&
   left.paused === right.paused &&
+  left.released === right.released &&
   left.isTimed === right.isTimed &&
   canonicalJson(left.traffic) === canonicalJson(right.traffic);
 

@@ -13,7 +13,7 @@ import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
 import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
-import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, currentStep, hasReleasedOrdinals, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
 import { addStepEvent } from './step-events.ts';
 import {
   addNotice,
@@ -176,7 +176,7 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
 
 /** A member's return already heads where an abort would, so it only stops waiting. */
 function abort(draft: RolloutState, message: CommandInput, nowMs: number): undefined {
-  if (isMemberReturn(draft)) {
+  if (isMemberReturn(draft) && !hasReleasedOrdinals(draft)) {
     if (draft.hold) releaseHold(draft, draft.hold, message, nowMs);
     moveGate(draft, 'Passed', 'skipped', message, nowMs);
   } else {

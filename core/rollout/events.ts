@@ -14,7 +14,7 @@ import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './ho
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
 import { addNote, noteNewPods, notePodChanges } from './notes.ts';
 import { forgetRecoveredFailures, resetClock } from './progress-deadline.ts';
-import { copyState, type RolloutState } from './state.ts';
+import { copyState, describeWayBack, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
 import type { RolloutResult } from './types.ts';
 
@@ -70,7 +70,7 @@ export function applyReached(
     if (reached.number === draft.number) notePodChanges(draft, reached.pods);
     if (resendIfSequenceUnknown(draft, reached, nowMs) || !isForCurrentAllowance(draft, reached)) return;
     if (!draft.reached && (draft.part === 'partition' || draft.aborted)) noteNewPods(draft);
-    if (draft.aborted && !draft.reached) addNote(draft, `aborted: all pods are back at ${draft.fromRevision}`);
+    if (draft.aborted && !draft.reached) addNote(draft, `aborted: all pods are back at ${describeWayBack(draft)}`);
     draft.reached = { partition: reached.heldBy ?? reached.partition, atMs: nowMs };
     resetClock(draft);
     delete draft.blocked;

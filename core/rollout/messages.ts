@@ -147,6 +147,8 @@ export interface Counts {
   waitsForPlayers?: true;
   /** Pods that are held at another revision than the update revision. Absent if there are none. */
   held?: number;
+  /** Ordinals that were held, and that no rollout has completed with. Absent if there are none. */
+  released?: number;
   /** Active pods per revision name, without those in `held`, for which no rollout is due. */
   perRevision: Record<string, number>;
 }

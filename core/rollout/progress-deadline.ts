@@ -3,7 +3,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { factsOf } from '../reasons.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
-import { currentStep, isHalted, isRollback, type RolloutState } from './state.ts';
+import { currentStep, hasReleasedOrdinals, isHalted, isRollback, type RolloutState } from './state.ts';
 import { changesCanary } from './step-parts.ts';
 
 function waitsForPods(state: RolloutState): boolean {
@@ -88,6 +88,6 @@ export function deadlineSecondsOf(spec: GameWorkload['spec']): number | undefine
 
 /** An abort of a rollback would return to the revision that the user wants to leave. */
 export function abortsAtDeadline(state: RolloutState): boolean {
-  const canReturn = !isRollback(state) && state.fromRevision !== state.toRevision;
+  const canReturn = state.fromRevision === state.toRevision ? hasReleasedOrdinals(state) : !isRollback(state);
   return state.safeguards?.progressDeadlineAbort === true && canReturn && !state.aborted && !state.closed;
 }

@@ -5,11 +5,13 @@
 
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
+import { releasedOrdinalsOf } from '../pods/held-ordinals.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { rolloutCommand } from './command-text.ts';
 import { addNote } from './notes.ts';
 import {
+  hasReleasedOrdinals,
   isAbortWithheld,
   isAwaitingAdmission,
   isMemberReturn,
@@ -32,10 +34,13 @@ type Course = Pick<RolloutStart, 'fromRevision' | 'toRevision' | 'hasPodsToRetur
 export const needsAdmission = ({ fromRevision, toRevision, hasPodsToReturn, followsAbort }: Course): boolean =>
   fromRevision !== toRevision || (hasPodsToReturn === true && followsAbort !== true);
 
-/** The revisions alone do not show a member's return to its stable revision, which can wait for days. */
+/** The revisions alone do not show a member's return to its stable revision, which can wait for days, or the update of released ordinals. */
 export const hasOpenRollout = (
   status: Pick<GameWorkloadStatus, 'currentRevision' | 'updateRevision' | 'release'> = {},
-): boolean => status.updateRevision !== status.currentRevision || status.release !== undefined;
+): boolean =>
+  status.updateRevision !== status.currentRevision ||
+  status.release !== undefined ||
+  releasedOrdinalsOf(status).length > 0;
 
 /** Whether the successor of a rollout with this view has to finish an abort. */
 export const isUndoing = (view: RolloutView | null | undefined): boolean =>
@@ -45,7 +50,7 @@ export const isUndoing = (view: RolloutView | null | undefined): boolean =>
 export function openGate(state: RolloutState, start: RolloutStart, nowMs: number): void {
   const name = state.safeguards?.release;
   if (name === undefined) return;
-  const first = needsAdmission(start) ? 'Waiting' : 'Passed';
+  const first = needsAdmission(start) || hasReleasedOrdinals(state) ? 'Waiting' : 'Passed';
   const { gate = first, deletedAtMs, isWithdrawn, isReturning = start.followsAbort } = start.resumeAt?.release ?? {};
   state.release = {
     name,
@@ -146,7 +151,7 @@ export const toReleaseStatus = ({
 export function describeGateWait(state: RolloutState): RolloutText {
   const { name, deletedAtMs } = state.release!;
   const wait = isAwaitingAdmission(state)
-    ? `Waiting for release/${name} to admit ${isMemberReturn(state) ? 'the return to ' : ''}${state.toRevision}`
+    ? `Waiting for release/${name} to admit ${isMemberReturn(state) ? `the ${hasReleasedOrdinals(state) ? 'update of the released zones' : 'return'} to ` : ''}${state.toRevision}`
     : `All pods are at ${state.toRevision}, waiting for release/${name} to confirm it`;
   const loss =
     deletedAtMs === undefined

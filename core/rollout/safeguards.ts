@@ -5,6 +5,7 @@ import type { ObjectMeta } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
+import type { Counts } from './messages.ts';
 import type { BackgroundHook, Safeguards } from './types.ts';
 
 /** Covers only what the HookRun is built from, so that an edit of `fromStep` or `onFailure` does not restart it. */
@@ -25,6 +26,9 @@ export function toSafeguards(
   };
   return Object.keys(safeguards).length === 0 ? {} : { safeguards };
 }
+
+export const withReleased = (safeguards: Safeguards | undefined, { released }: Counts): Safeguards | undefined =>
+  released === undefined ? safeguards : { ...safeguards, hasReleasedOrdinals: true };
 
 function toBackgroundHook(hook: NonNullable<Canary['backgroundHook']>): BackgroundHook {
   const { templateName, fromStep, onFailure } = hook;

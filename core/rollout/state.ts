@@ -239,6 +239,16 @@ export const isAwaitingAdmission = (state: RolloutState): boolean =>
 export const isMemberReturn = ({ release, rolledBack, fromRevision, toRevision }: RolloutState): boolean =>
   release !== undefined && rolledBack && fromRevision === toRevision;
 
+export const hasReleasedOrdinals = ({ safeguards }: Pick<RolloutState, 'safeguards'>): boolean =>
+  safeguards?.hasReleasedOrdinals === true;
+
+/** Where an abort takes the pods. */
+export function describeWayBack(state: RolloutState): string {
+  const { fromRevision, toRevision } = state;
+  if (!hasReleasedOrdinals(state)) return fromRevision;
+  return `${fromRevision === toRevision ? '' : `${fromRevision}, or `}the revisions at which they were held`;
+}
+
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>
   isPausedOutsideStep(state) || isAwaitingAdmission(state) || state.aborted !== undefined || state.closed !== undefined;

@@ -37,6 +37,8 @@ export interface Safeguards {
   progressDeadlineAbort?: true;
   /** An automatic abort only pauses. `names` has the worlds that it would send back, once they are known. */
   keepsWorlds?: { names?: string };
+  /** The rollout also updates ordinals that were held, and an abort returns them to revisions of their own. */
+  hasReleasedOrdinals?: true;
   /** The name of the Release that admits and confirms the rollout. */
   release?: string;
 }
@@ -213,6 +215,8 @@ export interface Allowance {
   /** Steps before the one with the partition have named these, so they come first among the pods that it allows. */
   earlierOrdinals?: number[];
   paused: boolean;
+  /** Whether released ordinals get `revision`, or the ones that they had. Without it they stay as they are. */
+  released?: 'update' | 'return';
   /** A timed pause is running, so the workload reports `CanaryLost`. */
   isTimed?: true;
   /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */

@@ -16,7 +16,9 @@ import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
 import {
   type BackgroundRun,
   currentStep,
+  describeWayBack,
   failureOutsideStep,
+  hasReleasedOrdinals,
   isAbortWithheld,
   isAwaitingAdmission,
   isoSeconds,
@@ -124,7 +126,11 @@ function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
   if (isAbortWithheld(state))
     return {
-      summary: describeWithheldAbort(state.fromRevision, state.safeguards?.keepsWorlds?.names, state.aborted?.because),
+      summary: describeWithheldAbort(
+        hasReleasedOrdinals(state) ? undefined : state.fromRevision,
+        state.safeguards?.keepsWorlds?.names,
+        state.aborted?.because,
+      ),
       hint: formatWorldsHint(rolloutCommand(state, 'retry'), rolloutCommand(state, 'abort')),
     };
   if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
@@ -155,13 +161,13 @@ export function describeUnshipped({ toRevision, closed, aborted }: RolloutState)
 
 function describeAborted(state: RolloutState): string {
   const back = state.reached
-    ? `all pods are back at ${state.fromRevision}`
-    : `pods are returning to ${state.fromRevision}`;
+    ? `${hasReleasedOrdinals(state) ? 'the' : 'all'} pods are back at ${describeWayBack(state)}`
+    : `pods are returning to ${describeWayBack(state)}`;
   const { because } = state.aborted ?? {};
   return `Aborted${because === undefined ? '' : ` because ${withoutPeriod(because)}`}: ${back}`;
 }
 
-export const describeWithheldAbort = (stable: string, worlds = 'a world', failure = ''): string =>
+export const describeWithheldAbort = (stable = 'an older revision', worlds = 'a world', failure = ''): string =>
   `Paused and not aborted, because ${stable} may not read what a newer revision wrote to ${worlds}. The failure: ${withoutPeriod(failure)}`;
 
 function describeHold(state: RolloutState): string {
@@ -226,6 +232,7 @@ function describeWait(state: RolloutState): string {
 function describeFinalUpdate(state: RolloutState): string {
   if (state.reached && state.reached.partition !== 0)
     return `${targetOf(state).paths.partition} keeps ${state.reached.partition} of the pods at an older revision`;
+  if (state.rolledBack && hasReleasedOrdinals(state)) return `Updating the released zones to ${state.toRevision}`;
   // The rollout does not know whether the spec has a partition. Most have none.
   if (state.allowance.partition === 'spec') return `Updating pods to ${state.toRevision}`;
   return `Updating all pods to ${state.toRevision}`;

@@ -1,9 +1,11 @@
 /** Decides which Services a workload has, and what its status says about them. See docs/guides/zones.md. */
+
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Service } from '../../crds/gateway.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
+import { withKeptReplicas } from '../pods/held-ordinals.ts';
 import { firstOrdinals, ordinalOf, ordinalPodName } from '../pods/ordinals.ts';
 import { hasServiceAddress, listBalancerAddresses } from '../pods/own-service.ts';
 import { isActive, isTerminating } from '../pods/predicates.ts';
@@ -49,7 +51,7 @@ function listServers({ workload, pods, services }: ServicesInput): Set<string> {
   if (workload?.spec.serviceTemplate === undefined) return new Set();
   const running = pods.filter(isActive).map(({ metadata }) => metadata.name);
   if (!isGameStatefulSet(workload) || isTerminating(workload)) return new Set(running);
-  const { metadata, spec } = workload;
+  const { metadata, spec } = withKeptReplicas(workload);
   const ordinals = firstOrdinals(resolveReplicas(spec), new Set(spec.reserveOrders));
   const retained = spec.serviceTemplate?.whenScaled === 'Retain' ? services.map((each) => each.metadata.name) : [];
   return new Set([...ordinals.map((ordinal) => ordinalPodName(metadata.name, ordinal)), ...running, ...retained]);

@@ -1,6 +1,7 @@
 /** Detects from cached objects that a workload has more unused versions than `revisionHistoryLimit` allows. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { releasedOrdinalsOf } from '../pods/held-ordinals.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { revisionsToDelete } from '../revisions/revisions.ts';
 import type { PlanInput } from './plan/types.ts';
@@ -10,10 +11,12 @@ const DEFAULT_REVISION_HISTORY_LIMIT = 10;
 export const getRevisionHistoryLimit = ({ spec }: GameWorkload): number =>
   spec.revisionHistoryLimit ?? DEFAULT_REVISION_HISTORY_LIMIT;
 
-/** The revisions that a held ordinal or a world keeps while it has no pod. */
+/** The revisions that a held or released ordinal or a world keeps while it has no pod. */
 export function listPinnedRevisions(status: GameWorkload['status']): string[] {
   const held = (status && 'heldOrdinals' in status && status.heldOrdinals) || [];
-  return [...held, ...(status?.newerWorlds ?? [])].flatMap(({ revision }) => revision ?? []);
+  return [...held, ...releasedOrdinalsOf(status), ...(status?.newerWorlds ?? [])].flatMap(
+    ({ revision }) => revision ?? [],
+  );
 }
 
 /** A revision can become unused without a status change, when its last terminating pod disappears. */

@@ -3,6 +3,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
+import type { Counts } from '../rollout/messages.ts';
 import { findPass, type Pass } from '../rollout/passed.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
@@ -13,6 +14,8 @@ export interface RolloutChoice {
   toRevision: string;
   /** The template equals the stable revision again, so the steps are skipped. */
   rolledBack: boolean;
+  /** Such a rollout is also for released ordinals. */
+  hasReleased?: true;
 }
 
 interface RevisionObservation {
@@ -20,7 +23,7 @@ interface RevisionObservation {
   /** See `advanceStable`. */
   stableRevision?: string;
   firstCreation: boolean;
-  counts: { perRevision: Record<string, number> };
+  counts: Pick<Counts, 'perRevision' | 'released'>;
 }
 
 type Creation = Pick<
@@ -122,9 +125,12 @@ export function chooseRollout(state: WorkloadState, observation: RevisionObserva
   const stableRevision = findStableForNext(state, observation);
   const { updateRevision } = observation;
   if (updateRevision === invalid?.revision) return null;
-  if (rollout?.isOpen === true && rollout.toRevision === updateRevision) return null;
   const rolledBack = updateRevision === stableRevision;
+  const hasReleased = rolledBack && observation.counts.released ? true : undefined;
+  // Once its ordinals are held again, an aborted or waiting rollout makes way for one that can complete.
+  if (rollout?.isOpen === true && rollout.toRevision === updateRevision && rollout.hasReleased === hasReleased)
+    return null;
   const hasOtherRevisions = Object.keys(observation.counts.perRevision).some((revision) => revision !== stableRevision);
-  if (rolledBack && rollout?.isOpen !== true && !hasOtherRevisions) return null;
-  return { fromRevision: stableRevision, toRevision: updateRevision, rolledBack };
+  if (rolledBack && rollout?.isOpen !== true && !hasOtherRevisions && !hasReleased) return null;
+  return { fromRevision: stableRevision, toRevision: updateRevision, rolledBack, ...(hasReleased && { hasReleased }) };
 }

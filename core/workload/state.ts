@@ -17,6 +17,7 @@ export interface RolloutLink {
   fromRevision: string;
   toRevision: string;
   rolledBack: boolean;
+  hasReleased?: true;
   /** False once the rollout has completed. */
   isOpen: boolean;
   /** Highest sequence of its `allow` messages. */

@@ -60,7 +60,7 @@ export class OutageReconciler {
     if (observed === undefined) return false;
     const { workload } = observed;
     const plan = this.#plan(observed, finding);
-    const counted = withPodCounts(workload, observed.input.pods, plan.counts);
+    const counted = withPodCounts({ ...observed.input, workload }, plan.counts);
     const areCountsCurrent = equalStatus(workload.status, counted);
     if (!hasOutageCondition(workload)) {
       const isNeeded =

@@ -10,7 +10,7 @@ import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { describeUnschedulableJob } from '../../core/hooks/unschedulable.ts';
 import { refusedAtMs } from '../../core/players/drain.ts';
-import { recordedHoldsOf } from '../../core/pods/held-ordinals.ts';
+import { recordedHoldsOf, releasedOrdinalsOf } from '../../core/pods/held-ordinals.ts';
 import { restartRejectionOf } from '../../core/pods/in-place/admission.ts';
 import { COPIES_CONDITION } from '../../core/pods/in-place/delivery.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
@@ -57,7 +57,8 @@ export function workloadProjection({ metadata }: KubernetesObject): string {
 }
 
 /** A plan waits for the status to record these. */
-export const holdsProjection = (workload: GameWorkload): string => JSON.stringify(recordedHoldsOf(workload));
+export const holdsProjection = (workload: GameWorkload): string =>
+  JSON.stringify([recordedHoldsOf(workload), releasedOrdinalsOf(workload.status)]);
 
 export const configProjection = (workload: GameWorkload): string =>
   JSON.stringify([workload.status?.config, isConfigChanging(workload)]);

@@ -57,8 +57,9 @@ export async function beginRollout(
   observation: WorkloadObservation,
 ): Promise<boolean> {
   const { recovered } = observation;
-  // A return has no step to recover, but that of a member has a gate.
-  const resumeAt = recovered === undefined || (choice.rolledBack && !recovered.release) ? {} : { resumeAt: recovered };
+  // A return has no step to recover, but that of a member has a gate, and that of released ordinals may be aborted.
+  const isStateless = choice.rolledBack && !choice.hasReleased && !recovered?.release;
+  const resumeAt = recovered === undefined || isStateless ? {} : { resumeAt: recovered };
   // The previous rollout may have completed since the observation.
   const skipReason = observation.stableRevision === choice.fromRevision ? observation.skipReason : undefined;
   const request: StartRolloutRequest = {
@@ -69,7 +70,7 @@ export async function beginRollout(
     spec: observation.spec,
     ...(skipReason === undefined ? {} : { skipReason }),
     ...(observation.spec.safeguards?.release && isUndoing(state.rollout?.view) && { followsAbort: true }),
-    // After a rollout has closed, pods only catch up with a revision that was admitted, as when their hold ends.
+    // After a rollout has closed, pods only catch up with a revision that was admitted.
     ...(state.rollout?.isOpen !== false && findPodsToReturn(choice, observation)),
     ...resumeAt,
     ...takePodChanges(state),
@@ -123,13 +124,14 @@ function resetSentSignals(state: WorkloadState): void {
 }
 
 const linkTo = (
-  { fromRevision, toRevision, rolledBack, recovered }: RolloutChoice & Pick<RolloutLink, 'recovered'>,
+  { fromRevision, toRevision, rolledBack, hasReleased, recovered }: RolloutChoice & Pick<RolloutLink, 'recovered'>,
   number: number,
 ): RolloutLink => ({
   number,
   fromRevision,
   toRevision,
   rolledBack,
+  ...(hasReleased && { hasReleased }),
   isOpen: true,
   sequence: 0,
   allowance: null,

@@ -2,7 +2,7 @@
 import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
-import { warnAboutReturn } from '../../../core/pods/world-record.ts';
+import { warnAboutWorldsOfAbort } from '../../../core/pods/world-record.ts';
 import { factsOf } from '../../../core/reasons.ts';
 import { skipKey } from '../../../core/release/draft.ts';
 import { describeUntested } from '../../../core/release/text.ts';
@@ -37,7 +37,8 @@ export function findKnownFailure(object: Commanded, verb: string): KnownFailure 
 
 /** The warning before an abort. Undefined if no world would go back. */
 export function warnAboutAbort(object: Commanded): string | undefined {
-  if (!isRelease(object)) return object.kind === 'Deployment' ? undefined : warnAboutReturn(object as GameWorkload);
+  if (!isRelease(object))
+    return object.kind === 'Deployment' ? undefined : warnAboutWorldsOfAbort(object as GameWorkload);
   const members = object.status?.membersWithWorlds;
   return (
     members &&

@@ -57,7 +57,9 @@ export function findRole(
 ): RevisionRole {
   const { spec, status = {} } = workload;
   const isCurrent = revision === status.currentRevision;
-  const isHeld = status.heldOrdinals?.some((hold) => hold.revision === revision);
+  const isHeld = [...(status.heldOrdinals ?? []), ...(status.releasedOrdinals ?? [])].some(
+    (hold) => hold.revision === revision,
+  );
   if (revision !== target) return isCurrent ? 'stable' : isHeld ? 'held' : 'old';
   // The status names a workload's first revision as the current one before any pod has been created from it.
   if (isCurrent && (status.replicas ?? 0) + (status.fleet?.claimed ?? 0) > 0) return 'stable';

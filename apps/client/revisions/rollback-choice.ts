@@ -5,6 +5,7 @@ import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { updatesInPlace } from '../../../core/kinds.ts';
 import { findContainer } from '../../../core/pods/containers.ts';
+import { updatesOnlyReleased } from '../../../core/pods/held-ordinals.ts';
 import { diffRevisions, type RevisionDiff, resizeOf } from '../../../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../../../core/pods/normalize-template.ts';
 import { equalGameTemplates } from '../../../core/pods/variable-order.ts';
@@ -122,7 +123,11 @@ function hasPodsToReturn({ workload: { status }, entries, stable }: History): bo
  */
 function isInProgress(history: History): boolean {
   const { status = {} } = history.workload;
-  return status.traffic?.isHandingOver !== true && (hasOpenRollout(status) || hasPodsToReturn(history));
+  return (
+    status.traffic?.isHandingOver !== true &&
+    !updatesOnlyReleased(status) &&
+    (hasOpenRollout(status) || hasPodsToReturn(history))
+  );
 }
 
 const waitsIfMember = (history: History, { name }: HistoryEntry): boolean =>

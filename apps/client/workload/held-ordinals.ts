@@ -1,21 +1,16 @@
 /** Describes a GameStatefulSet's held and named ordinals, for `holdfast get` and the dashboard. */
 
+import { describeOrdinals } from '../../../core/pods/held-ordinals.ts';
 import { ordinalPodName } from '../../../core/pods/ordinals.ts';
-import { printable } from '../../../core/util/printable.ts';
-import { truncateList } from '../../../core/util/truncate.ts';
 import type { Rollout } from '../overview/rollout.ts';
 import type { WorkloadView } from './view.ts';
 
-const MAX_NAMED_PODS = 10;
+export const describeHolds = ({ metadata, status }: WorkloadView): string | undefined =>
+  describeOrdinals(metadata.name, status?.heldOrdinals);
 
-/** Such as `zone-1, zone-2 at zone-7d4f; zone-9 without a pod so far`. */
-export function describeHolds({ metadata, status }: WorkloadView): string | undefined {
-  const groups = [...Map.groupBy(status?.heldOrdinals ?? [], ({ revision }) => revision)].map(([revision, holds]) => {
-    const pods = truncateList(holds, MAX_NAMED_PODS, ({ ordinal }) => ordinalPodName(metadata.name, ordinal));
-    return `${pods} ${revision === undefined ? 'without a pod so far' : `at ${printable(revision)}`}`;
-  });
-  return groups.join('; ') || undefined;
-}
+/** With the revisions that an abort returns them to. */
+export const describeReleased = ({ metadata, status }: WorkloadView): string | undefined =>
+  describeOrdinals(metadata.name, status?.releasedOrdinals);
 
 /** By pod name. A hold outranks a step, which then leaves the ordinal out. */
 export function describeZones({ workload: { metadata, status }, steps }: Rollout): Map<string, string> {

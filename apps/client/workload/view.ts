@@ -9,7 +9,7 @@ import type { RolloutResult } from '../../../core/rollout/types.ts';
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
-import type { HeldOrdinal } from '../../../crds/held-ordinals.ts';
+import type { HeldOrdinal, ReleasedOrdinal } from '../../../crds/held-ordinals.ts';
 import type { Condition, KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { ServerWait } from './description-types.ts';
 
@@ -55,6 +55,7 @@ export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField
   conditions?: Condition[];
   fleet?: FleetStatus;
   heldOrdinals?: HeldOrdinal[];
+  releasedOrdinals?: ReleasedOrdinal[];
   heldReplicas?: number;
   /** Only while a Deployment with traffic weights has a rollout. */
   traffic?: TrafficView;

@@ -3,7 +3,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
-import { heldOrdinalsOf } from '../../pods/held-ordinals.ts';
+import { heldOrdinalsOf, withKeptReplicas } from '../../pods/held-ordinals.ts';
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
 import { isAborted, isPausedByFailure } from '../../reasons.ts';
@@ -16,6 +16,7 @@ import { withSeatBuffer } from '../plan/game-deployment/seat-buffer.ts';
 import { getSpecPartition, resolvePartition, sizesCanary } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
 import { allowsSurge } from '../plan/volume-wait.ts';
+import { listReleased } from '../released-ordinals.ts';
 
 type Input = PlanInput<GameWorkload>;
 
@@ -59,7 +60,7 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
   if (hasFailed || isUnadmitted) return { split: { partition: 0 }, maxUpdated: 0 };
   // The status has the partition for the replica count of that time, so a scale-out needs the value as it was written.
   const written = findWrittenSplit(workload);
-  const replicas = resolveReplicas(spec);
+  const replicas = resolveReplicas(withKeptReplicas(workload).spec);
   const resolved = resolvePartition(written && partitionAt(written, replicas), replicas);
   const partition = Math.max(status.updateStrategy?.partition ?? 0, resolved);
   const isPaused = pauses.length > 0 || spec.updateStrategy?.paused === true || reasonOf('Paused') === 'PausedByUser';
@@ -98,9 +99,10 @@ function withoutSurgeAndPause(workload: GameWorkload): GameWorkload {
   return { ...workload, spec: { ...workload.spec, updateStrategy } } as GameWorkload;
 }
 
-/** Gives the stable revision to the creates that would exceed `maxUpdated`, except those of held ordinals. */
+/** Gives the stable revision to the creates that would exceed `maxUpdated`, except those of held and released ordinals. */
 function limitUpdatedPods(moves: Move[], input: Input, maxUpdated: number): Move[] {
   const { workload, pods, issued, stableRevision, updateRevision } = input;
+  const held = [...heldOrdinalsOf(workload), ...listReleased(input).map(({ ordinal }) => ordinal)];
   const planned = new Set(moves.map(({ pod }) => pod));
   const revisions = [
     ...pods.filter((pod) => isActive(pod) && !isClaimed(pod)).map(revisionOf),
@@ -110,7 +112,7 @@ function limitUpdatedPods(moves: Move[], input: Input, maxUpdated: number): Move
   return moves.map((move) => {
     if (move.act !== 'create' || move.revision !== updateRevision) return move;
     room -= 1;
-    const isHeld = heldOrdinalsOf(workload).includes(ordinalOf(workload.metadata.name, move.pod) ?? -1);
+    const isHeld = held.includes(ordinalOf(workload.metadata.name, move.pod) ?? -1);
     return room >= 0 || isHeld ? move : { ...move, revision: stableRevision };
   });
 }

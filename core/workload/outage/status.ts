@@ -4,11 +4,12 @@
  */
 
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
-import type { Condition, Pod } from '../../../crds/kubernetes.ts';
+import type { Condition } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
+import type { PlanInput } from '../plan/types.ts';
 import { toOrdinalStatus } from '../status/ordinals.ts';
 
 export const OUTAGE_CONDITION = 'OutageMode';
@@ -49,9 +50,11 @@ export const withoutOutageCondition = ({ status }: GameWorkload): GameWorkloadSt
 });
 
 /** `updatedReplicas` of an open rollout is left alone, because it is the only record of the canary's size. */
-export function withPodCounts(workload: GameWorkload, pods: Pod[], counts: Counts): GameWorkloadStatus {
+export function withPodCounts(input: PlanInput<GameWorkload>, counts: Counts): GameWorkloadStatus {
+  const { workload } = input;
   const { status = {} } = workload;
-  const { currentRevision = '', updateRevision } = status;
+  const { currentRevision = '', updateRevision = '' } = status;
+  const recorded = { ...input, stableRevision: currentRevision, updateRevision };
   return {
     ...status,
     replicas: counts.replicas,
@@ -61,6 +64,6 @@ export function withPodCounts(workload: GameWorkload, pods: Pod[], counts: Count
     updatedReadyReplicas: counts.updatedReady,
     ...(counts.fleet && { fleet: counts.fleet }),
     ...(updateRevision === currentRevision ? { updatedReplicas: counts.updated } : {}),
-    ...(isGameStatefulSet(workload) ? toOrdinalStatus(workload, pods, currentRevision, counts) : {}),
+    ...(isGameStatefulSet(workload) ? toOrdinalStatus(recorded, counts) : {}),
   };
 }

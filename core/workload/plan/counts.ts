@@ -37,6 +37,7 @@ export function countPods(snapshot: PlanSnapshot): Counts {
     unavailable: Math.max(0, limits.replicas - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     ...(held.length === 0 ? {} : { held: held.length }),
+    ...(snapshot.released.size === 0 ? {} : { released: snapshot.released.size }),
     perRevision: Object.fromEntries([...perRevision].filter(([, pods]) => pods > 0)),
   };
 }

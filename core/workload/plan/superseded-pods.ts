@@ -1,4 +1,5 @@
 /** Handles broken pods that a superseded rollout left behind and that the partition excludes from the current one. */
+import { placeOf } from '../../pods/world-record.ts';
 import { isDown, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 
@@ -10,6 +11,7 @@ import type { PlanSnapshot } from './snapshot.ts';
 export function isBrokenSupersededPod(view: PodView, snapshot: PlanSnapshot): boolean {
   const { target, stable, isPaused, isOnDelete, worlds, limits } = snapshot;
   if (isPaused || isOnDelete || !isDown(view) || view.revision === target || view.revision === stable) return false;
+  if (view.revision === snapshot.released.get(placeOf(snapshot.input.workload, view.name))) return false;
   return !worlds.keeps(view.name) || limits.partition < limits.replicas;
 }
 

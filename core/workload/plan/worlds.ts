@@ -3,7 +3,7 @@
  * A revision is older if it has a lower number. A revert of the template gives its revision the highest one.
  *
  * A pod shows what runs on its world. For the time without one, `status.newerWorlds` has each world that is ahead of the
- * stable revision. A move stores its entry before it is sent, because Holdfast may be down for all of the new pod's life.
+ * stable revision, or of the one that a released ordinal had. A move stores its entry before it is sent, because Holdfast may be down for all of the new pod's life.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod, PodSpec } from '../../../crds/kubernetes.ts';
@@ -60,25 +60,26 @@ export class Worlds implements PlanWorlds {
   readonly #input: Input;
   readonly #stableSpec: PodSpec | undefined;
   readonly #numbers: ReadonlyMap<string, number>;
-  /** The revisions that are newer than the stable one, by more than a restart. */
-  readonly #newer: ReadonlySet<string>;
-  /** A person has aborted the rollout. */
-  readonly #isSentBack: boolean;
+  readonly #released: ReadonlyMap<number, string>;
+  /** For each revision that an abort returns to: those that are newer, by more than a restart. */
+  readonly #newer = new Map<string, ReadonlySet<string>>();
 
-  constructor(input: Input) {
-    const { workload, revisions, stableRevision, allowance, isAbortAutomatic, isOutage } = input;
+  constructor(input: Input, released: ReadonlyMap<number, string> = new Map()) {
+    const { workload, revisions, stableRevision } = input;
     this.#input = input;
+    this.#released = released;
     this.#numbers = new Map(revisions.map(({ name, number }) => [name, number]));
-    this.#isSentBack = allowance?.revision === stableRevision && !isAbortAutomatic && !isOutage;
-    const stable = revisions.find(({ name }) => name === stableRevision);
-    this.#stableSpec = stable?.template.spec;
-    const later = revisions.filter(({ number }) => stable && number > stable.number);
+    this.#stableSpec = revisions.find(({ name }) => name === stableRevision)?.template.spec;
     const history = {
       templates: new Map(revisions.map(({ name, template }) => [name, template])),
       isEqual: equalGameTemplates,
     };
-    const newer = later.length > 0 && protectsWorlds(workload, this.#stableSpec) ? later : [];
-    this.#newer = new Set(newer.flatMap(({ name }) => (isSameVersion(history, stableRevision, name) ? [] : name)));
+    for (const base of new Set([stableRevision, ...released.values()])) {
+      const later = revisions.filter(({ number }) => number > this.#numberOf(base));
+      if (later.length === 0 || !protectsWorlds(workload, this.#stableSpec)) continue;
+      const newer = later.flatMap(({ name }) => (isSameVersion(history, base, name) ? [] : name));
+      if (newer.length > 0) this.#newer.set(base, new Set(newer));
+    }
     if (this.#newer.size === 0) return;
     const stored = readWorldRecord(workload);
     const pods = Map.groupBy(input.pods, ({ metadata }) => placeOf(workload, metadata.name));
@@ -89,16 +90,29 @@ export class Worlds implements PlanWorlds {
   /** A revision that somebody has deleted is taken for the newest. */
   #numberOf = (revision: string): number => this.#numbers.get(revision) ?? Number.MAX_SAFE_INTEGER;
 
+  #isNewer = (place: number, revision: string): boolean =>
+    this.#newer.get(this.#released.get(place) ?? this.#input.stableRevision)?.has(revision) === true;
+
+  /** A person has aborted the rollout. */
+  #isSentBack(place: number): boolean {
+    const { allowance, stableRevision, isAbortAutomatic, isOutage } = this.#input;
+    const isBack = this.#released.has(place)
+      ? allowance?.released === 'return'
+      : allowance?.revision === stableRevision;
+    return isBack && !isAbortAutomatic && !isOutage;
+  }
+
   #read(place: number, pods: Pod[], stored: WorldEntry | undefined): void {
     const { workload, unresolved, isOutage, updateRevision } = this.#input;
-    const newer = pods.filter((pod) => this.#newer.has(revisionOf(pod)));
+    const newer = pods.filter((pod) => this.#isNewer(place, revisionOf(pod)));
     if (newer.length === 0 && stored === undefined) return;
     const writes = unresolved.filter(({ pod }) => placeOf(workload, pod) === place);
     const isRefused = stored?.unstarted && writes.length > 0 && writes.every(({ outcome }) => outcome === 'refused');
     // The pods tell more than the entry, unless they are leaving or a write to them may be under way.
     const isNeeded = pods.every(isTerminating) || writes.length > 0 || isOutage;
     const known = stored && (this.#numbers.has(stored.revision) ? stored.revision : updateRevision);
-    const kept = known && this.#newer.has(known) && isNeeded && !isRefused && !this.#isSentBack ? [known] : [];
+    const kept =
+      known && this.#isNewer(place, known) && isNeeded && !isRefused && !this.#isSentBack(place) ? [known] : [];
     const [revision] = [...kept, ...newer.map(revisionOf)].sort((a, b) => this.#numberOf(b) - this.#numberOf(a));
     if (revision === undefined) return;
     const starts = newer.map(judgeStart);
@@ -111,7 +125,9 @@ export class Worlds implements PlanWorlds {
 
   /** Whether the stable revision must not replace this pod. */
   keeps(pod: string): boolean {
-    return this.changed.size > 0 && !this.#isSentBack && this.changed.has(placeOf(this.#input.workload, pod));
+    if (this.changed.size === 0) return false;
+    const place = placeOf(this.#input.workload, pod);
+    return this.changed.has(place) && !this.#isSentBack(place);
   }
 
   /** The revision that this new pod gets instead of `planned`. */
@@ -144,7 +160,8 @@ export class Worlds implements PlanWorlds {
       if (move.act === 'delete' && this.record.has(place) && !isChanged) return { ...move, world: null };
       const revision = move.act === 'delete' ? repairs.get(move.uid) : 'revision' in move ? move.revision : undefined;
       const pod = podsByName.get(move.pod);
-      if (revision === undefined || !this.#newer.has(revision) || (pod && revisionOf(pod) === revision)) return move;
+      if (revision === undefined || !this.#isNewer(place, revision) || (pod && revisionOf(pod) === revision))
+        return move;
       return { ...move, world: isChanged ? { revision } : { revision, unstarted: true } };
     });
   }

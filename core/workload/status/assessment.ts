@@ -4,9 +4,11 @@
  */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { ReleasedOrdinal } from '../../../crds/held-ordinals.ts';
 import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
+import { describeScaleInHold } from '../../pods/held-ordinals.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
 import { rollbackWithWorldsCommand } from '../../pods/world-record.ts';
@@ -23,6 +25,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
+import { listReleased } from '../released-ordinals.ts';
 import { listWaysOut } from '../ways-out.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
@@ -58,6 +61,7 @@ export interface WorkloadAssessment {
   plan: Plan;
   view: RolloutView | null;
   updateRevision: string;
+  stableRevision: string;
   /** The update revision differs from the stable revision, or the rollout has not finished. */
   isOpen: boolean;
   /** The workload is new and none of its pods has been ready yet. */
@@ -72,6 +76,8 @@ export interface WorkloadAssessment {
   failingNodes: Finding | null;
   /** The same for host ports that the cluster has replaced. */
   staleVariable?: string;
+  scaleInHold?: string;
+  released: ReleasedOrdinal[];
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
   isBlockedByPartition: boolean;
 }
@@ -84,6 +90,7 @@ export const isOpenView = (view: RolloutView | null): view is RolloutView =>
 /** Whether the workload needs a rollout, even if none has reported yet. */
 export const isRolloutDue = ({ planInput, plan: { counts, resolved } }: StatusInput): boolean =>
   planInput.updateRevision !== planInput.stableRevision ||
+  counts.released !== undefined ||
   (hasReleaseLabel(planInput.workload) &&
     resolved.replicas > 0 &&
     counts.updated + (counts.held ?? 0) < counts.replicas);
@@ -109,6 +116,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     plan,
     view,
     updateRevision,
+    stableRevision: planInput.stableRevision,
     isOpen,
     isCreating:
       planInput.hasNeverServed === true &&
@@ -122,6 +130,8 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     blockers: blockers.map((blocker) => ({ ...blocker, ...describePodBlocker(blocker, workload) })),
     failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
     staleVariable: workload.spec.hostPorts && describeStaleVariable(planInput.pods),
+    scaleInHold: describeScaleInHold(workload, planInput.pods),
+    released: listReleased(planInput),
     isBlockedByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }
@@ -209,10 +219,14 @@ function describeWorldsPause({ planInput: input, plan }: StatusInput, view: Roll
   if (names === undefined) return null;
   const position = { revision: input.updateRevision, step: view.stepIndex, temporalNamespace: view.temporalNamespace };
   const hint = (verb: string): string => formatCommandHint(input.workload, verb, position);
-  const summary = describeWithheldAbort(input.stableRevision, names, view.abortedBecause);
+  const summary = describeWithheldAbort(
+    plan.counts.released ? undefined : input.stableRevision,
+    names,
+    view.abortedBecause,
+  );
   return {
     reason: 'PausedForWorlds',
-    message: `${summary}; ${formatWorldsHint(hint('retry'), hint('abort'), rollbackWithWorldsCommand(input.workload))}`,
+    message: `${summary}; ${formatWorldsHint(hint('retry'), hint('abort'), plan.counts.released ? undefined : rollbackWithWorldsCommand(input.workload))}`,
     wait: { summary },
   };
 }

@@ -9,6 +9,7 @@ import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import { INITIAL_CREATION, toSummary, type WaitDetails } from '../../outcome/waiting.ts';
+import { describeOrdinals } from '../../pods/held-ordinals.ts';
 import { factsOf, isPausedByFailure } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
@@ -91,6 +92,7 @@ function findNotReadyCause(assessment: WorkloadAssessment): Finding | null {
   if (worst !== undefined) return worst;
   if (isBlockedByPartition) return partitionReached(assessment);
   if (isOpen) return rolloutInProgress(assessment);
+  if (assessment.scaleInHold) return { reason: 'ScaleInHeld', message: assessment.scaleInHold };
   if (plan.counts.isRefilling) return null;
   const unreserved = plan.resolved.replicas - countReserved(plan);
   if (plan.counts.available === unreserved && plan.counts.replicas === unreserved) return null;
@@ -153,25 +155,41 @@ const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =
   blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'ProgressDeadlineExceeded') ?? null;
 
 function describeAbort(assessment: WorkloadAssessment): Finding | null {
-  const { isAborted, workload, updateRevision, view, plan } = assessment;
+  const { isAborted, workload, updateRevision, stableRevision, view, plan, released } = assessment;
   if (!isAborted) return null;
   const retry = formatCommandHint(workload, 'retry', {
     revision: updateRevision,
     step: view?.stepIndex,
     temporalNamespace: view?.temporalNamespace,
   });
+  const zones = describeOrdinals(workload.metadata.name, released);
+  if (updateRevision === stableRevision && zones) return describeReleasedAbort(assessment, zones, retry);
   const cause =
     view?.abortedBecause === undefined
       ? `The rollout to ${updateRevision} was aborted and pods return to the stable revision`
       : `Aborted because ${view.abortedBecause}: pods return from ${updateRevision} to the stable revision`;
   const claimed = plan.counts.fleet?.revisions?.find(({ name }) => name === updateRevision)?.claimed ?? 0;
   const abortedReplicas = plan.counts.updated + claimed;
-  const summary = [cause, ...describeReturn(assessment, abortedReplicas)].join('. ');
+  const summary = [
+    cause,
+    ...(zones ? [`Released zones return to what they had: ${zones}`] : []),
+    ...describeReturn(assessment, abortedReplicas),
+  ].join('. ');
   return {
     reason: 'RolloutAborted',
     message: `${summary}; ${formatAbortHint(retry)}`,
     wait: { summary, abortedReplicas },
   };
+}
+
+/** The other pods stay at the update revision, so they do not count. A hold would keep a zone that is not back yet. */
+function describeReleasedAbort({ view, plan, blockers }: WorkloadAssessment, zones: string, retry: string): Finding {
+  const because = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
+  const wait = blockers.filter(({ isNotice }) => !isNotice).slice(0, 1);
+  const cause = `Aborted${because}: the released zones ${plan.reached ? 'are back at' : 'return to'} what they had: ${zones}`;
+  const summary = [cause, ...wait.map(({ message }) => toSummary(message))].join('. ');
+  const hint = `${plan.reached ? 'hold them again, ' : ''}${formatAbortHint(retry)}`;
+  return { reason: 'RolloutAborted', message: `${summary}; ${hint}`, wait: { summary } };
 }
 
 /** Says how far the pods have returned from an aborted revision, and what they wait for. */

@@ -1,21 +1,25 @@
 /** The fields of a GameStatefulSet's status that depend on its held ordinals. Outage mode writes them too. */
-import type { GameStatefulSet, GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+
+import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { listHolds } from '../../pods/held-ordinals.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
 import type { Counts } from '../../rollout/messages.ts';
+import type { PlanInput } from '../plan/types.ts';
+import { listReleased } from '../released-ordinals.ts';
 
-export function toOrdinalStatus(
-  workload: GameStatefulSet,
-  pods: Pod[],
-  stable: string,
-  { held, perRevision }: Counts,
-): GameStatefulSetStatus {
-  const holds = listHolds(workload, pods);
+export function toOrdinalStatus(input: PlanInput<GameWorkload>, { held, perRevision }: Counts): GameStatefulSetStatus {
+  const { workload, pods, stableRevision: stable } = input;
+  const [heldOrdinals, releasedOrdinals] = [listHolds(workload, pods), listReleased(input)];
   // `perRevision` leaves out held pods.
   const currentReplicas =
     held === undefined
       ? (perRevision[stable] ?? 0)
       : pods.filter((pod) => isActive(pod) && revisionOf(pod) === stable).length;
-  return { currentReplicas, heldReplicas: held, heldOrdinals: holds.length === 0 ? undefined : holds };
+  return {
+    currentReplicas,
+    heldReplicas: held,
+    heldOrdinals: heldOrdinals.length === 0 ? undefined : heldOrdinals,
+    releasedOrdinals: releasedOrdinals.length === 0 ? undefined : releasedOrdinals,
+  };
 }

@@ -111,7 +111,7 @@ function countsOf({ plan: { counts } }: StatusInput): GameWorkloadStatus {
 function statefulSetFieldsOf({ planInput, plan: { counts } }: StatusInput): GameStatefulSetStatus {
   if (!isGameStatefulSet(planInput.workload)) return {};
   return {
-    ...toOrdinalStatus(planInput.workload, planInput.pods, planInput.stableRevision, counts),
+    ...toOrdinalStatus(planInput, counts),
     movedHostPorts: listMovedPorts(planInput.workload, planInput.pods),
   };
 }

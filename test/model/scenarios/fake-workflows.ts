@@ -3,8 +3,9 @@
  * `deliver` is called.
  */
 
+import { toSafeguards, withReleased } from '../../../core/rollout/safeguards.ts';
 import { hashSteps, stepsOf, toSteps } from '../../../core/rollout/steps-hash.ts';
-import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
+import type { CommandInput, RolloutCommand, Safeguards } from '../../../core/rollout/types.ts';
 import { type HookCommand, recordHookCommand } from '../../../core/workload/hook-commands.ts';
 import type { Plan } from '../../../core/workload/plan/types.ts';
 import {
@@ -40,6 +41,7 @@ export class FakeWorkflows {
   rollout: RolloutScenario | undefined;
   #delivered = 0;
   #forwarded = 0;
+  #safeguards: Safeguards | undefined;
 
   constructor(stableRevision: string) {
     this.state = { ...newWorkloadState(), uid: UID, stableRevision, updateRevision: stableRevision };
@@ -56,6 +58,7 @@ export class FakeWorkflows {
     const { state } = this;
     const requested = currentBasis(state);
     state.updateRevision = observation.updateRevision;
+    this.#safeguards = withReleased(toSafeguards(observation.spec.updateStrategy?.canary).safeguards, plan.counts);
     resetBackoffs(state, plan);
     state.startFailures = plan.startFailures;
     this.#syncRollout(plan, observation);
@@ -97,8 +100,8 @@ export class FakeWorkflows {
     this.#rolloutAt(nowMs)?.supersede(choice.rolledBack, number);
     state.rollout = { number, ...choice, isOpen: true, sequence: 0, allowance: null, view: null };
     state.sent = { ...state.sent, reached: '', blocked: '', spec: '' };
-    const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec);
-    const start = { number, ...choice, stepsHash, pausedByUser, progressDeadlineSeconds };
+    const { stepsHash, pausedByUser, progressDeadlineSeconds } = specOf(spec, this.#safeguards);
+    const start = { number, ...choice, stepsHash, pausedByUser, progressDeadlineSeconds, safeguards: this.#safeguards };
     this.rollout = new RolloutScenario(toSteps(spec), start, nowMs);
     this.rollout.staysAvailable = false;
     this.#delivered = 0;
@@ -106,7 +109,7 @@ export class FakeWorkflows {
   }
 
   #notifySpecChange({ spec, nowMs }: ScenarioObservation): void {
-    const message = collectSpecChange(this.state, specOf(spec));
+    const message = collectSpecChange(this.state, specOf(spec, this.#safeguards));
     if (message !== undefined) this.#rolloutAt(nowMs)?.revise(message);
   }
 
@@ -133,8 +136,14 @@ export class FakeWorkflows {
   }
 }
 
-function specOf(spec: GameWorkload['spec']) {
+function specOf(spec: GameWorkload['spec'], safeguards: Safeguards | undefined) {
   const { progressDeadlineSeconds, updateStrategy } = spec;
   const pausedByUser = updateStrategy?.paused === true;
-  return { steps: toSteps(spec), stepsHash: hashSteps(stepsOf(spec)), pausedByUser, progressDeadlineSeconds };
+  return {
+    steps: toSteps(spec),
+    stepsHash: hashSteps(stepsOf(spec)),
+    pausedByUser,
+    progressDeadlineSeconds,
+    safeguards,
+  };
 }

@@ -11,6 +11,7 @@ import {
   type OpenRollout,
   type Rollout,
 } from '../../../client/overview/rollout.ts';
+import { describeReleased } from '../../../client/workload/held-ordinals.ts';
 import type { Action } from '../../protocol/pages.ts';
 import { warnDespiteTrouble } from '../despite-trouble.ts';
 
@@ -98,9 +99,13 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout,
   }
 }
 
+const toAbort = (consequence: string): Action => ({ verb: 'abort', label: 'Abort', emphasis: 'danger', consequence });
+
 function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed: boolean): Action[] {
   const { revision, step, isRollback } = open;
-  if (isRollback) return [];
+  const released = describeReleased(workload);
+  const zones = released && `Released zones return to what they had, which may restart them: ${released}.`;
+  if (isRollback) return zones ? [toAbort([zones, warnAboutAbort(workload)].filter(Boolean).join(' '))] : [];
   const { currentRevision = 'the stable revision', release, traffic } = workload.status ?? {};
   const back = traffic
     ? `All traffic returns to ${currentRevision} at once.`
@@ -113,16 +118,8 @@ function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed:
       `${hasFailed ? 'A hook has failed. ' : ''}All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
     ),
   };
-  const abort: Action = {
-    verb: 'abort',
-    label: 'Abort',
-    emphasis: 'danger',
-    consequence: describe(
-      [back, warnAboutAbort(workload), 'The spec keeps the new template until you roll back.']
-        .filter(Boolean)
-        .join(' '),
-    ),
-  };
+  const effects = [back, zones, warnAboutAbort(workload), 'The spec keeps the new template until you roll back.'];
+  const abort = toAbort(describe(effects.filter(Boolean).join(' ')));
   const hasStepsLeft =
     step !== undefined &&
     step < steps.length &&

@@ -36,7 +36,7 @@ import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { findSetName, ownedSets } from '../../../client/workload/deployment-sets.ts';
 import { describeWorkload } from '../../../client/workload/description.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
-import { describeHolds, describeZones } from '../../../client/workload/held-ordinals.ts';
+import { describeHolds, describeReleased, describeZones } from '../../../client/workload/held-ordinals.ts';
 import { describeOtherImages, findOtherImages } from '../../../client/workload/other-images.ts';
 import { mayHaveStopRun } from '../../../client/workload/servers.ts';
 import { describeTraffic, type HistoryEntry, type WorkloadKey } from '../../../client/workload/view.ts';
@@ -156,6 +156,7 @@ function listFacts(
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
     Replicas: `${status.readyReplicas ?? 0} ready of ${countDesired({ spec, status })}`,
     Held: describeHolds(rollout.workload),
+    'Released, before': describeReleased(rollout.workload),
     Traffic: status.traffic && describeTraffic(status.traffic),
     Online: spec.players && (players ? describePlayers(players) : 'Unknown'),
     Claims: describeClaims(rollout.workload),

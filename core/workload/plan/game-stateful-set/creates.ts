@@ -133,7 +133,12 @@ function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[])
 /** Returns the revision of each missing slot's next pod. */
 function chooseRevisions(snapshot: StatefulSetSnapshot, missing: readonly Slot[]): (slot: Slot) => string {
   const atStable = getStableSlots(snapshot, missing);
-  return (slot) => slot.heldRevision ?? (atStable.has(slot) ? snapshot.stable : snapshot.target);
+  const { stable, target, isPaused } = snapshot;
+  // A released ordinal may never have run the stable revision, so it gets that only as its update.
+  const staysBehind = (slot: Slot): boolean =>
+    slot.awaitsFirstReleased ?? (target === stable ? isPaused : atStable.has(slot));
+  return (slot) =>
+    slot.heldRevision ?? (staysBehind(slot) ? slot.releasedFrom : undefined) ?? (atStable.has(slot) ? stable : target);
 }
 
 /** A failed pod without a slot gets no replacement. */

@@ -17,8 +17,8 @@ import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { countMissingHeldPods } from './chosen-ordinals.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
-import type { Slot } from './slots.ts';
-import { countUnlistedBeyondPartition, getSlotsToUpdate, isSettled, type StatefulSetSnapshot } from './snapshot.ts';
+import { isSettled, type Slot } from './slots.ts';
+import { countUnlistedBeyondPartition, getSlotsToUpdate, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Finds the broken pods that the update is about to restart or recreate. */
 function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodView> {
@@ -89,7 +89,10 @@ function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
     4 * Number(isDown(view)) +
     2 * Number(isAwaitingPostUpdateHook(view)) +
     Number(isSuperseded(view));
-  const movable = getOldPodsBeyondPartition(snapshot).filter((view) => isUpdatable(snapshot, view, diffOf));
+  const waiting = new Set(snapshot.slots.filter((slot) => slot.awaitsFirstReleased).map(({ view }) => view));
+  const movable = getOldPodsBeyondPartition(snapshot).filter(
+    (view) => !waiting.has(view) && isUpdatable(snapshot, view, diffOf),
+  );
   const keyed = movable.map((view) => ({
     view,
     rank: rank(view),

@@ -38,7 +38,7 @@ export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>
 /** Once the rollout has completed, only the status knows the revision of a held ordinal that loses its pod. */
 function isReached(snapshot: StatefulSetSnapshot, moves: Move[]): boolean {
   const { slots, condemned, target, missingCanary, unrecordedHolds } = snapshot;
-  if (missingCanary !== undefined || unrecordedHolds.length > 0) return false;
+  if (missingCanary !== undefined || unrecordedHolds.length > 0 || snapshot.awaitsReleased) return false;
   const isUpdated = ({ view }: Slot): boolean => view?.revision === target && view.isAvailable;
   if (slots.some((slot) => slot.isNamed && !isUpdated(slot))) return false;
   const counted = slots.flatMap(({ view }) => (view?.isActive === true ? [view] : []));

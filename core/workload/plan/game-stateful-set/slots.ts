@@ -1,11 +1,11 @@
 /** Maps a GameStatefulSet's pods to slots. The cost depends on the pods that exist, and not on `replicas`. */
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import type { HeldOrdinal } from '../../../../crds/held-ordinals.ts';
-import { listHolds } from '../../../pods/held-ordinals.ts';
+import { listHolds, withKeptReplicas } from '../../../pods/held-ordinals.ts';
 import { lastOrdinal, ordinalOf, ordinalPodName } from '../../../pods/ordinals.ts';
 import { namedOrdinalsOf } from '../../../rollout/allowance.ts';
 import { MAX_CREATES } from '../create-limits.ts';
-import type { PodView } from '../pod-view.ts';
+import { isAwaitingPostUpdateHook, isUndisrupted, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 
@@ -20,9 +20,21 @@ export interface Slot {
   isNamed?: boolean;
   /** The revision that a held ordinal keeps. */
   heldRevision?: string;
+  /** The revision that a released ordinal had. */
+  releasedFrom?: string;
+  /** Another released ordinal has to work at the target revision first. */
+  awaitsFirstReleased?: true;
   /** The pod with this name, in any state. */
   view?: PodView;
 }
+
+/** Whether the slot's pod is at the target revision, in service, and done with its update and its post-update hook. */
+export const isSettled = ({ target }: Pick<PlanSnapshot, 'target'>, { view }: Slot): boolean =>
+  view !== undefined &&
+  view.revision === target &&
+  isUndisrupted(view) &&
+  view.stage.stage === 'none' &&
+  !isAwaitingPostUpdateHook(view);
 
 /** `ordinals[i]` is the ordinal of `input.pods[i]`. */
 interface Members {
@@ -31,14 +43,12 @@ interface Members {
   holds: HeldOrdinal[];
 }
 
-/** Drops the pods that are not named `<workload>-<ordinal>`, even if the workload owns them. */
+/** Drops the pods that are not named `<workload>-<ordinal>`, even if the workload owns them. A held ordinal can raise `replicas`. */
 export function getMembers(unfiltered: PlanInput<GameStatefulSet>): Members {
   const { name } = unfiltered.workload.metadata;
-  const members: Members = {
-    input: { ...unfiltered, pods: [] },
-    ordinals: [],
-    holds: listHolds(unfiltered.workload, unfiltered.pods),
-  };
+  const holds = listHolds(unfiltered.workload, unfiltered.pods);
+  const workload = withKeptReplicas(unfiltered.workload, holds);
+  const members: Members = { input: { ...unfiltered, workload, pods: [] }, ordinals: [], holds };
   for (const pod of unfiltered.pods) {
     const ordinal = ordinalOf(name, pod.metadata.name);
     if (ordinal === undefined) continue;

@@ -2,6 +2,7 @@
  * Extends the plan snapshot for a GameStatefulSet with one slot per replica: an ordinal and its pod, if any. The
  * partition counts slots from the lowest ordinal up, so reserved ordinals do not change how many pods stay old.
  */
+
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { findUnrecordedHolds } from '../../../pods/held-ordinals.ts';
 import { ordinalOf } from '../../../pods/ordinals.ts';
@@ -9,21 +10,15 @@ import { namedOrdinalsOf } from '../../../rollout/allowance.ts';
 import { isCreatedInFull } from '../create-batch.ts';
 import { getRejectedCreateNames } from '../create-limits.ts';
 import { getActivePartition } from '../limits.ts';
-import {
-  isAwaitingPostUpdateHook,
-  isDown,
-  isOnUnreachableNode,
-  isServingMidUpdate,
-  isUndisrupted,
-  type PodView,
-} from '../pod-view.ts';
+import { isDown, isOnUnreachableNode, isServingMidUpdate, type PodView } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, PlanInput } from '../types.ts';
 import { countUncreatable } from '../uncreatable-pods.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { divideSlots, findMissingCanary, sitsOut } from './chosen-ordinals.ts';
 import { isOrdered, resolveStatefulSetLimits } from './limits.ts';
-import { buildSlots, getMembers, type Slot } from './slots.ts';
+import { applyReleased, chooseFirstReleased } from './released-slots.ts';
+import { buildSlots, getMembers, isSettled, type Slot } from './slots.ts';
 
 export interface StatefulSetSnapshot extends PlanSnapshot {
   input: PlanInput<GameStatefulSet>;
@@ -44,6 +39,8 @@ export interface StatefulSetSnapshot extends PlanSnapshot {
   missingCanary?: Blocker;
   /** The held ordinals whose revision the status has yet to record. */
   unrecordedHolds: number[];
+  /** A released ordinal keeps the allowance from being reached. */
+  awaitsReleased: boolean;
 }
 
 export const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
@@ -56,14 +53,6 @@ export const getSlotsToUpdate = (snapshot: PlanSnapshot & Pick<StatefulSetSnapsh
 /** Returns the end of the termination grace period. A healthy kubelet removes the pod by then or soon after. */
 export const getTerminationDeadlineMs = ({ pod }: PodView): number =>
   Date.parse(pod.metadata.deletionTimestamp ?? '') || 0;
-
-/** Whether the slot's pod is at the target revision, in service, and done with its update and its post-update hook. */
-export const isSettled = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
-  view !== undefined &&
-  view.revision === target &&
-  isUndisrupted(view) &&
-  view.stage.stage === 'none' &&
-  !isAwaitingPostUpdateHook(view);
 
 const hasActivePod = ({ view }: Slot): boolean => view?.isActive === true;
 
@@ -178,18 +167,20 @@ export function buildStatefulSetSnapshot(unfiltered: PlanInput<GameStatefulSet>)
   const { input, holds } = members;
   const { metadata, spec } = input.workload;
   const partition = getActivePartition(input);
-  const base = buildPlanSnapshot(input, { limits: resolveStatefulSetLimits(spec, partition), partition });
-  const all = buildSlots(base, members);
+  const shared = buildPlanSnapshot(input, { limits: resolveStatefulSetLimits(spec, partition), partition });
+  const { base, slots: all, awaitsReleased } = applyReleased(shared, buildSlots(shared, members));
   const replicas = all.filter(({ position }) => position < base.limits.replicas);
-  const hasChosenOrdinals = holds.length + namedOrdinalsOf(input.allowance ?? {}).length > 0;
+  const hasChosenOrdinals =
+    holds.length + namedOrdinalsOf(input.allowance ?? {}).length > 0 ||
+    (base !== shared && replicas.some(({ heldRevision }) => heldRevision));
   const snapshot = divideReplicas(base, replicas, hasChosenOrdinals);
-  const { slots } = snapshot;
+  const slots = chooseFirstReleased(snapshot, snapshot.slots);
   const surgeSlots = getSurgeSlots(snapshot, slots, all.slice(slots.length));
   const leftOver = findPodsWithoutSlot(snapshot.views, [...slots, ...surgeSlots]);
   const ordinal = ({ name }: PodView) => ordinalOf(metadata.name, name) ?? 0;
   const condemned = [...leftOver].filter(({ isActive }) => isActive).sort((a, b) => ordinal(b) - ordinal(a));
-  const chosen = { hasChosenOrdinals, unrecordedHolds: findUnrecordedHolds(input.workload, holds) };
-  return { ...snapshot, ...chosen, input, isOrdered: isOrdered(spec), surgeSlots, leftOver, condemned };
+  const chosen = { hasChosenOrdinals, awaitsReleased, unrecordedHolds: findUnrecordedHolds(input.workload, holds) };
+  return { ...snapshot, ...chosen, input, isOrdered: isOrdered(spec), slots, surgeSlots, leftOver, condemned };
 }
 
 function findPodsWithoutSlot(views: readonly PodView[], slots: readonly Slot[]): ReadonlySet<PodView> {

@@ -1,7 +1,9 @@
 /** Removes marks that are no longer needed, and fences unresolved writes (docs/write-protocol.md). */
+
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import { advanceStop } from '../../../game-stop/advance.ts';
 import { isInService, isMidUpdateMark } from '../../../game-stop/server.ts';
+import { releasedOrdinalsOf } from '../../../pods/held-ordinals.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { waitsWithoutSlot } from '../occupied-pods.ts';
 import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
@@ -17,8 +19,13 @@ import {
 import { buildMoveBase, hasHookSucceeded } from './lifecycle-hooks.ts';
 
 /** After a workflow loses its state, it cannot tell which marks are valid until the rollout resends the allowance. */
-const isAwaitingAllowance = ({ allowance, updateRevision, stableRevision }: PlanInput<GameWorkload>): boolean =>
-  allowance === null && updateRevision !== stableRevision;
+const isAwaitingAllowance = ({
+  allowance,
+  updateRevision,
+  stableRevision,
+  workload,
+}: PlanInput<GameWorkload>): boolean =>
+  allowance === null && (updateRevision !== stableRevision || releasedOrdinalsOf(workload.status).length > 0);
 
 /** The results of the earlier planning stages. */
 interface PlanSoFar {

@@ -1,0 +1,44 @@
+/**
+ * An ordinal that leaves `heldOrdinals` at an old revision is released. The status keeps that revision until a rollout
+ * has completed with the ordinal, so that an abort can return it there. It may never have run the stable revision.
+ */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { MAX_ORDINALS, type ReleasedOrdinal } from '../../crds/held-ordinals.ts';
+import {
+  heldOrdinalsOf,
+  listHolds,
+  recordedHoldsOf,
+  releasedOrdinalsOf,
+  withKeptReplicas,
+} from '../pods/held-ordinals.ts';
+import { ordinalPodName } from '../pods/ordinals.ts';
+import { isReady, revisionOf } from '../pods/predicates.ts';
+import { listPlaces } from '../pods/world-record.ts';
+import type { PlanInput } from './plan/types.ts';
+
+/** What the status should record. */
+export function listReleased(input: PlanInput<GameWorkload>): ReleasedOrdinal[] {
+  const { workload, pods, revisions, allowance, stableRevision, updateRevision, isOutage } = input;
+  const held = heldOrdinalsOf(workload);
+  const fresh = recordedHoldsOf(workload).flatMap(({ ordinal, revision }) =>
+    revision === undefined || revision === updateRevision ? [] : { ordinal, revision },
+  );
+  const all = [...releasedOrdinalsOf(workload.status), ...fresh].filter(
+    ({ ordinal, revision }) =>
+      !held.includes(ordinal) && revision !== stableRevision && revisions.some(({ name }) => name === revision),
+  );
+  if (all.length === 0) return [];
+  const replicas = new Set(listPlaces(withKeptReplicas(workload, listHolds(workload, pods))));
+  const atStable = new Map(
+    pods.flatMap((pod) => (revisionOf(pod) === stableRevision ? [[pod.metadata.name, pod]] : [])),
+  );
+  const hasCompleted = allowance !== null && allowance.released === undefined;
+  const hasCaughtUp = (ordinal: number): boolean => {
+    const pod = atStable.get(ordinalPodName(workload.metadata.name, ordinal));
+    return pod !== undefined && !isOutage && (hasCompleted || (updateRevision !== stableRevision && isReady(pod)));
+  };
+  return all
+    .filter(({ ordinal }) => replicas.has(ordinal) && !hasCaughtUp(ordinal))
+    .sort((a, b) => a.ordinal - b.ordinal)
+    .slice(0, MAX_ORDINALS);
+}
