@@ -70,6 +70,8 @@ export class ModelApi {
   readonly refusedNames = new Set<string>();
   /** False simulates an exhausted quota: every pod create is rejected. */
   admitsPods = true;
+  /** `<pod> <image>` of the containers that never become ready, as a version that fails on one zone's data. */
+  readonly failing = new Set<string>();
   /** The pod quota. Terminating pods count toward it. */
   maxPods = Number.POSITIVE_INFINITY;
   nowMs = EPOCH_MS;

@@ -16,7 +16,7 @@ import type { ModelApi } from './api-server.ts';
 import { REVISIONS_BY_NAME } from './fixtures.ts';
 import { withoutProxy } from './injector.ts';
 import { PeakAvailability } from './peak-availability.ts';
-import type { Zones } from './zones.ts';
+import type { Released, Zones } from './zones.ts';
 
 /** How long the controller may take to notice spec edits and external disruptions. */
 export const GRACE_MS = 5_000;
@@ -42,7 +42,13 @@ export interface SpecAt {
   /** A percentage partition applies to new pods even while updates are paused. */
   splitsWhilePaused?: boolean;
   /** GameStatefulSet only. `isIncomplete` means an OrderedReady StatefulSet that has never had all of its pods. */
-  ordering?: { isOrdered: boolean; reserved: readonly number[]; isIncomplete?: boolean; zones?: Zones };
+  ordering?: {
+    isOrdered: boolean;
+    reserved: readonly number[];
+    isIncomplete?: boolean;
+    zones?: Zones;
+    released?: Released;
+  };
 }
 
 /** The pod's images were patched, but the kubelet has not restarted its containers yet. */

@@ -88,7 +88,9 @@ function step(api: ModelApi, pod: Pod, random: Random): Pod | undefined {
     const started = syncReady(api, withStatuses(pod, statuses));
     return api.nodeModel?.breakStart(started) ?? started;
   }
-  const steps = pod.spec.containers.flatMap((container) => containerStep(pod, container) ?? []);
+  const steps = pod.spec.containers
+    .flatMap((container) => containerStep(pod, container) ?? [])
+    .filter(({ ready, image }) => !(ready && api.failing.has(`${pod.metadata.name} ${image}`)));
   const next = random.pick(steps);
   if (next !== undefined) return syncReady(api, withStatuses(pod, [next]));
   if (pod.status?.observedGeneration !== pod.metadata.generation)

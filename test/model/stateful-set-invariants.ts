@@ -9,7 +9,7 @@ import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { getMountedClaims, type ModelApi } from './api-server.ts';
 import { awaitsPostUpdateHook, GRACE_MS, InvariantChecker, type SpecAt } from './invariants.ts';
-import { holds, listCanary, listOrdinals, names } from './zones.ts';
+import { earlierRevisionOf, holds, listCanary, listOrdinals, names, returnOf } from './zones.ts';
 
 const WORKLOAD_NAME = 'lobby';
 /** Minimum time between the end of a pod's grace period and a force delete. */
@@ -76,11 +76,29 @@ export class StatefulSetChecker extends InvariantChecker {
   /** A held ordinal never changes its revision, and its pod is not deleted for an update. */
   override checkMove(move: Move, before: Pod, after: Pod | undefined, sentMs: number): void {
     const ordinal = podOrdinal(before);
+    if (after !== undefined && revisionOf(after) !== revisionOf(before)) this.#checkReleased(after, sentMs);
     if (!this.recentSpecs(sentMs).every((spec) => holds(spec, ordinal))) return;
     if (move.act === 'delete') this.#heldRevisions.set(ordinal, revisionOf(before));
     if (move.act === 'delete' && move.cause === 'update') this.report(`held pod ${move.pod} is deleted for an update`);
     if (after !== undefined && revisionOf(after) !== revisionOf(before))
       this.report(`held pod ${move.pod} is updated to ${revisionOf(after)}`);
+  }
+
+  /** A released ordinal leaves its earlier revision only for an update, and alone until one of them has worked. */
+  #checkReleased(pod: Pod, sentMs: number): void {
+    const [ordinal, revision, recent] = [podOrdinal(pod), revisionOf(pod), this.recentSpecs(sentMs)];
+    if (recent.some((spec) => (earlierRevisionOf(spec, ordinal) ?? revision) === revision)) return;
+    if (!recent.some(({ target, ordering }) => target === revision && ordering?.released?.course === 'update'))
+      this.report(`released pod ${pod.metadata.name} gets ${revision} without an update to it`);
+    const ahead = this.active().filter(
+      (other) =>
+        podOrdinal(other) !== ordinal &&
+        revisionOf(other) === revision &&
+        recent.every((spec) => earlierRevisionOf(spec, podOrdinal(other)) !== undefined),
+    );
+    const hasWorked = ahead.some((other) => this.isAvailable(other)) || this.countDisruptionsSince(sentMs) > 0;
+    if (ahead.length > 0 && !hasWorked)
+      this.report(`released pod ${pod.metadata.name} gets ${revision} before ${ahead[0]?.metadata.name} works`);
   }
 
   /** StatefulSet pod names are reused, so a create counts as abandoned only if its name is not currently issued. */
@@ -96,8 +114,13 @@ export class StatefulSetChecker extends InvariantChecker {
     const ordinal = podOrdinal(pod);
     if (recent.every((spec) => getPosition(spec, ordinal) < 0))
       this.report(`${name} has an ordinal that the spec does not use`);
-    else if (!recent.some((spec) => this.#allowedRevisions(spec, ordinal).includes(revisionOf(pod))))
+    else if (
+      !recent.some((spec) =>
+        [earlierRevisionOf(spec, ordinal), ...this.#allowedRevisions(spec, ordinal)].includes(revisionOf(pod)),
+      )
+    )
       this.report(`${name} is created at ${revisionOf(pod)}, the wrong revision for its ordinal`);
+    this.#checkReleased(pod, sentMs);
     this.#checkCreateOrder(pod, recent, sentMs);
     const missing = getMountedClaims(pod).filter((claim) => !this.api.claims.has(claim));
     if (missing.length > 0 && !this.#wasClaimDeleted) this.report(`${name} is created without ${missing.join()}`);
@@ -178,7 +201,7 @@ export class StatefulSetChecker extends InvariantChecker {
    */
   #mayBeReplaced(spec: SpecAt, pod: Pod): boolean {
     const revision = revisionOf(pod);
-    if (revision === spec.target || holds(spec, podOrdinal(pod))) return false;
+    if (revision === (returnOf(spec, podOrdinal(pod)) ?? spec.target) || holds(spec, podOrdinal(pod))) return false;
     const isUnprotected = revision !== spec.stable || spec.ordering?.isIncomplete === true;
     return this.#isPastPartition(spec, podOrdinal(pod)) || (isUnprotected && !this.isAvailable(pod));
   }
@@ -232,6 +255,7 @@ export class StatefulSetChecker extends InvariantChecker {
   }
 
   override checkUpdate(pod: Pod, target: string, sentMs: number): void {
+    if (this.recentSpecs(sentMs).some((spec) => returnOf(spec, podOrdinal(pod)) === target)) return;
     super.checkUpdate(pod, target, sentMs);
     if (revisionOf(pod) === target) return;
     if (!this.isAvailable(pod)) this.#ownMoves.push(this.api.nowMs);

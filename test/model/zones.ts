@@ -1,5 +1,6 @@
 /** What the named and held ordinals of a GameStatefulSet promise, worked out apart from the planner. */
 import { firstOrdinals } from '../../core/pods/ordinals.ts';
+import type { Allowance } from '../../core/rollout/types.ts';
 import type { SpecAt } from './invariants.ts';
 
 export interface Zones {
@@ -11,6 +12,25 @@ export interface Zones {
   /** A step says how many pods to update, and not how many to keep. */
   isSized: boolean;
 }
+
+export interface Released {
+  /** The revision that each had while it was held. */
+  earlier: ReadonlyMap<number, string>;
+  course: Allowance['released'];
+}
+
+/** The replicas that stay, given the held ordinals that have had a pod. */
+export function countKept(replicas: number, reserved: readonly number[], running: readonly number[]): number {
+  const places = firstOrdinals(Math.max(0, ...running) + 1, new Set(reserved));
+  return replicas === 0 ? 0 : Math.max(replicas, ...running.map((ordinal) => places.indexOf(ordinal) + 1));
+}
+
+export const earlierRevisionOf = ({ ordering }: SpecAt, ordinal: number): string | undefined =>
+  ordering?.released?.earlier.get(ordinal);
+
+/** The revision that an abort is returning this ordinal to, if it is a released one. */
+export const returnOf = (spec: SpecAt, ordinal: number): string | undefined =>
+  spec.ordering?.released?.course === 'return' ? earlierRevisionOf(spec, ordinal) : undefined;
 
 export const holds = (spec: SpecAt, ordinal: number): boolean => spec.ordering?.zones?.held.includes(ordinal) === true;
 

@@ -1,15 +1,17 @@
 /** Canary steps that name ordinals, and held ordinals. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
+import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 
 const cluster = useSharedOperator('gamestatefulsets,pods,releases,events');
 
-function zones(name: string, version: number, updateStrategy: object, spec: object = {}) {
+function zones(name: string, version: number | 'broken', updateStrategy: object, spec: object = {}) {
   const labels = { app: name };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'game', image: `game:${version}` }] } };
   const shared = { serviceName: name, replicas: 3, podManagementPolicy: 'Parallel', revisionHistoryLimit: 0 };
@@ -27,6 +29,22 @@ async function readVersions(app: string): Promise<string> {
   return pods.map(({ spec }) => spec.containers[0]!.image!.replace('game:', '')).join(' ');
 }
 const untilVersions = (app: string, versions: string) => expect.poll(() => readVersions(app)).toBe(versions);
+
+const readReady = async (name: string): Promise<Condition | undefined> =>
+  findCondition((await cluster.get(`gamestatefulset/${name}`)).status?.conditions, 'Ready');
+
+/** Both zones of the workload have sat out a version that crashes. */
+async function holdThroughBroken(name: string, strategy: object, spec: object = {}) {
+  const apply = (version: 1 | 'broken', heldOrdinals: number[]) => {
+    const updateStrategy = { type: 'InplaceUpdate', rollingUpdate: { maxUnavailable: 2 }, heldOrdinals, ...strategy };
+    return cluster.apply(zones(name, version, updateStrategy, { replicas: 2, ...spec }));
+  };
+  for (const version of [1, 'broken'] as const) {
+    await apply(version, [0, 1]);
+    await cluster.holdfast('status', `gamestatefulset/${name}`);
+  }
+  return (heldOrdinals: number[]) => apply('broken', heldOrdinals);
+}
 
 async function plan(object: object): Promise<string> {
   const file = join(cluster.stack.dir, `${crypto.randomUUID()}.json`);
@@ -53,9 +71,18 @@ test('a named zone is the canary, and a held one sits out the rollout until it i
   expect(status).toMatchObject({ updatedReplicas: 2, heldReplicas: 1, currentRevision: status.updateRevision });
   expect(await cluster.holdfast('get', target)).toContain(`Held: zone-2 at ${status.heldOrdinals[0].revision}`);
 
+  const smaller = zones('zone', 2, { canary, heldOrdinals: [2] }, { replicas: 1 });
+  const wait = 'The scale-in to 1 waits at zone-2, which is held';
+  expect(await plan(smaller)).toContain(wait);
+  await cluster.apply(smaller);
+  await expect
+    .poll(() => readReady('zone'))
+    .toMatchObject({ reason: 'ScaleInHeld', message: expect.stringContaining(wait) });
+  expect(await readVersions('zone')).toBe('2 2 1');
+
   // Without a pod, only the hold keeps the revision in a history whose limit is 0.
-  await cluster.kubectl('scale', target, '--replicas=2');
-  await untilVersions('zone', '2 2');
+  await cluster.kubectl('scale', target, '--replicas=0');
+  await untilVersions('zone', '');
   await cluster.holdfast('status', target);
   await cluster.kubectl('scale', target, '--replicas=3');
   await untilVersions('zone', '2 2 1');
@@ -64,6 +91,21 @@ test('a named zone is the canary, and a held one sits out the rollout until it i
   await untilVersions('zone', '2 2 2');
   await cluster.holdfast('status', target);
   expect((await cluster.get(target)).status).not.toHaveProperty('heldOrdinals');
+});
+
+test('a released zone is updated alone, and an abort returns it', async () => {
+  const target = 'gamestatefulset/back';
+  const hold = await holdThroughBroken('back', {});
+  const [{ revision }] = (await cluster.get(target)).status.heldOrdinals;
+  await hold([]);
+  await untilVersions('back', '1 broken');
+  await expect.poll(() => cluster.holdfast('get', target)).toContain(`Released, before: back-0, back-1 at ${revision}`);
+  expect(await cluster.holdfast('abort', target)).toContain('the revisions at which they were held');
+  await untilVersions('back', '1 1');
+  await expect.poll(async () => (await readReady('back'))?.message).toMatch(/are back at .*; hold them again/);
+  await hold([0, 1]);
+  await cluster.holdfast('status', target);
+  expect((await cluster.get(target)).status).not.toHaveProperty('releasedOrdinals');
 });
 
 if (IS_FULL)
@@ -87,17 +129,74 @@ if (IS_FULL)
       expect(page).toMatch(/Held: born-0, born-1 at born-\w+; born-9 without a pod so far/);
     });
 
-    test('a Release completes without a held zone, and lets it catch up once it is released', async () => {
-      const apply = (version: string, heldOrdinals: number[]) => {
+    test('a missed deadline returns a released zone, and the abort outlasts the workflows', async () => {
+      const hold = await holdThroughBroken(
+        'late',
+        { canary: { progressDeadlineAbort: true } },
+        { progressDeadlineSeconds: 3 },
+      );
+      await hold([]);
+      await expect.poll(async () => (await readReady('late'))?.message).toMatch(/Aborted because .* are back at/);
+      const id = `gamestatefulset/${cluster.namespace}/late`;
+      const { sequences } = (await cluster.get('gamestatefulset/late')).status;
+      for (const each of [`${id}/rollout`, id]) await cluster.temporal.workflow.getHandle(each).terminate();
+      await cluster.kubectl('delete', 'pod', 'late-1');
+      const readSequence = async () => (await cluster.get('gamestatefulset/late')).status.sequences.rollout;
+      await expect.poll(readSequence, { timeout: 90_000 }).toBeGreaterThan(sequences.rollout);
+      await untilVersions('late', '1 1');
+      expect(await readReady('late')).toMatchObject({ reason: 'RolloutAborted' });
+    });
+
+    test('a missed deadline only pauses on a world, and an abort asks', async () => {
+      const { template } = zones('world', 1, {}).spec;
+      const target = 'gamestatefulset/world';
+      const apply = (version: number, heldOrdinals: number[]) => {
+        const containers = [
+          { name: 'game', image: `game:${version}`, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+        ];
+        const volumes = [{ name: 'data', hostPath: { path: '/srv/world' } }];
+        // Nothing opens this gate, so version 2 starts and is never ready.
+        const readinessGates = version === 2 ? [{ conditionType: 'example.com/never' }] : undefined;
+        const spec = {
+          replicas: 1,
+          progressDeadlineSeconds: 5,
+          template: { ...template, spec: { containers, volumes, readinessGates } },
+        };
+        return cluster.apply(zones('world', version, { heldOrdinals, canary: { progressDeadlineAbort: true } }, spec));
+      };
+      for (const version of [1, 2]) {
+        await apply(version, [0]);
+        await cluster.holdfast('status', target);
+      }
+      await apply(2, []);
+      await expect.poll(() => readReady('world')).toMatchObject({ reason: 'PausedForWorlds' });
+      await expect(cluster.holdfast('abort', target)).rejects.toThrow('starts older versions on');
+      expect(await readVersions('world')).toBe('2');
+      await cluster.holdfast('abort', target, '--yes');
+      await untilVersions('world', '1');
+    });
+
+    test("a Release completes without a held zone, which once released waits for resume and its stage's window", async () => {
+      const apply = (version: string, heldOrdinals: number[], stage: object = {}) => {
         const spec = { replicas: 2, updateStrategy: { heldOrdinals } };
         const member = aMember('realm', { release: 'realms', ring: 'live', version, kind: 'GameStatefulSet', spec });
-        return cluster.apply(listOf([member, aRelease('realms', version, [ringStage('live')])]));
+        return cluster.apply(listOf([member, aRelease('realms', version, [ringStage('live', stage)])]));
       };
       await apply('1', []);
       await untilRelease(cluster, 'realms', 'ReleaseCompleted');
       await apply('2', [0]);
       await untilVersions('realm', '1 2');
       await untilRelease(cluster, 'realms', 'ReleaseCompleted');
+      const readWait = async () => (await untilRelease(cluster, 'realms', 'ReleaseCompleted')).message;
+      const closed = {
+        windows: [{ start: new Date(Date.now() + 12 * 3_600_000).toISOString().slice(11, 16), minutes: 60 }],
+      };
+      await cluster.holdfast('pause', 'release/realms');
+      await apply('2', [], closed);
+      await expect.poll(readWait).toContain('The released zones of gamestatefulset/realm wait for resume');
+      await cluster.holdfast('resume', 'release/realms');
+      await expect.poll(readWait).toContain('wait for the window of stage live');
+      expect(await readVersions('realm')).toBe('1 2');
       await apply('2', []);
       await untilVersions('realm', '2 2');
       await cluster.holdfast('status', 'gamestatefulset/realm');

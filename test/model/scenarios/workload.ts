@@ -4,7 +4,13 @@
  */
 
 import { isGameStatefulSet } from '../../../core/kinds.ts';
-import { heldOrdinalsOf, isHeldPod, listHolds, recordedHoldsOf } from '../../../core/pods/held-ordinals.ts';
+import {
+  heldOrdinalsOf,
+  isHeldPod,
+  listHolds,
+  recordedHoldsOf,
+  releasedOrdinalsOf,
+} from '../../../core/pods/held-ordinals.ts';
 import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
@@ -19,6 +25,7 @@ import {
   resolvePartition,
 } from '../../../core/workload/plan/limits.ts';
 import type { Move, NodeSummary, Plan, PlanInput, VolumeClaimSummary } from '../../../core/workload/plan/types.ts';
+import { listReleased } from '../../../core/workload/released-ordinals.ts';
 import { isFirstCreation } from '../../../core/workload/rollout-choice.ts';
 import { allowanceInForce } from '../../../core/workload/state.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
@@ -26,7 +33,7 @@ import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { HeldOrdinal } from '../../../crds/held-ordinals.ts';
+import type { HeldOrdinal, ReleasedOrdinal } from '../../../crds/held-ordinals.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { deepFreeze } from '../../support/deep-freeze.ts';
 import { conditionAt, EPOCH_MS, getMountedClaims, type ModelApi, withCondition } from '../api-server.ts';
@@ -36,7 +43,7 @@ import { advancePod } from '../kubelet.ts';
 import type { Random } from '../random.ts';
 import { StatefulSetChecker } from '../stateful-set-invariants.ts';
 import { initReadinessGate } from '../writes.ts';
-import type { Zones } from '../zones.ts';
+import { countKept, type Released, type Zones } from '../zones.ts';
 import { ScriptedHooks } from './fake-hooks.ts';
 import { FakeWorkflows } from './fake-workflows.ts';
 import { RoundRobin } from './fixed-order.ts';
@@ -51,8 +58,8 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
   readonly #externalVersions = new Set<number>();
   #template = STABLE_REVISION;
   #lastPlan: { planInput: PlanInput<GameWorkload>; plan: Plan } | undefined;
-  #dueStatus: { holds: HeldOrdinal[]; pods: Pod[] } | undefined;
-  /** The allowance and stable revision last recorded in the checker, as JSON. */
+  #dueStatus: { holds: HeldOrdinal[]; released: ReleasedOrdinal[]; pods: Pod[] } | undefined;
+  /** The allowance and stable revision and zones last recorded in the checker, as JSON. */
   #recordedAllowance = '';
   /** How many more random disruptions may be injected. */
   #disruptionsLeft: number;
@@ -157,10 +164,32 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
       const { updateStrategy = {}, scaleStrategy: { podsToDelete = [] } = {} } = (this.workload as GameDeployment).spec;
       return { replicas, ...resolveBudgets(updateStrategy, replicas), listed: podsToDelete };
     }
-    const { spec } = this.workload;
+    const spec = { ...this.workload.spec, replicas: this.replicas };
     const order = { isOrdered: isOrdered(spec), isIncomplete: isOrdered(spec) && !this.isCreated() };
-    const ordering = { ...order, reserved: spec.reserveOrders ?? [], zones: this.#zones() };
-    return { replicas, ...resolveStatefulSetBudgets(spec), listed: [], ordering };
+    const ordering = { ...order, reserved: spec.reserveOrders ?? [], zones: this.#zones(), released: this.#released() };
+    return { replicas: spec.replicas, ...resolveStatefulSetBudgets(spec), listed: [], ordering };
+  }
+
+  /** More than the spec has while a scale-in waits at a held ordinal. */
+  get replicas(): number {
+    const { replicas = 1, reserveOrders = [] } = this.spec as GameStatefulSet['spec'];
+    const hasRun = (ordinal: number): boolean => {
+      const pod = this.api.pods.get(ordinalPodName('lobby', ordinal));
+      const isRecorded = recordedHoldsOf(this.workload).some((hold) => hold.ordinal === ordinal && hold.blocksScaleIn);
+      return isRecorded || (pod !== undefined && pod.metadata.deletionTimestamp === undefined);
+    };
+    return countKept(replicas, reserveOrders, heldOrdinalsOf(this.workload).filter(hasRun));
+  }
+
+  #released(): Released | undefined {
+    const fresh = recordedHoldsOf(this.workload).filter(({ revision }) => revision !== this.#template);
+    const entries = [...releasedOrdinalsOf(this.workload.status), ...fresh].flatMap(
+      ({ ordinal, revision = this.stable }) =>
+        revision === this.stable || heldOrdinalsOf(this.workload).includes(ordinal)
+          ? []
+          : [[ordinal, revision] as const],
+    );
+    return entries.length === 0 ? undefined : { earlier: new Map(entries), course: this.allowance?.released };
   }
 
   #zones(): Zones | undefined {
@@ -173,16 +202,23 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
   /** The status of a plan is stored only after the next one, so the planner also sees a status that is behind. */
   #storeHolds(): void {
     const due = this.#dueStatus;
-    const { workload, pods } = this.#lastPlan!.planInput;
-    this.#dueStatus = { holds: listHolds(workload, pods), pods };
+    const { planInput } = this.#lastPlan!;
+    const { workload, pods } = planInput;
+    const compute = (status: GameWorkload['status']) => {
+      const input = { ...planInput, workload: { ...workload, status } as GameWorkload };
+      return { holds: listHolds(input.workload, pods), released: listReleased(input), pods };
+    };
+    this.#dueStatus = compute(workload.status);
     if (due === undefined || !(this.env.checker instanceof StatefulSetChecker)) return;
     this.env.checker.recordStatus(
       due.holds.map(({ ordinal }) => ordinal),
       due.pods,
     );
-    if (due.holds.length + recordedHoldsOf(this.workload).length === 0) return;
-    this.workload = { ...this.workload, status: { ...this.workload.status, heldOrdinals: due.holds } } as GameWorkload;
-    this.#dueStatus.holds = listHolds({ ...workload, status: this.workload.status } as GameWorkload, pods);
+    const stored = [recordedHoldsOf(this.workload), releasedOrdinalsOf(this.workload.status)];
+    if (JSON.stringify(stored) === JSON.stringify([due.holds, due.released])) return;
+    const status = { ...this.workload.status, heldOrdinals: due.holds, releasedOrdinals: due.released };
+    this.workload = { ...this.workload, status } as GameWorkload;
+    this.#dueStatus = compute(status);
   }
 
   /** A step passes only with an available pod at each ordinal that it names and that is not held. */
@@ -206,10 +242,7 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
   }
 
   protected override countKeptOld(partition: Allowance['partition']): number {
-    return resolvePartition(
-      partition === 'spec' ? getSpecPartition(this.workload) : partition,
-      this.spec.replicas ?? 1,
-    );
+    return resolvePartition(partition === 'spec' ? getSpecPartition(this.workload) : partition, this.replicas);
   }
 
   override report(plan: Plan): void {
@@ -247,7 +280,7 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
 
   #syncAllowance(): void {
     const allowance = allowanceInForce(this.workflows.state);
-    const serialized = JSON.stringify([allowance, this.stable]);
+    const serialized = JSON.stringify([allowance, this.stable, this.replicas, this.#released()?.earlier.size]);
     if (serialized === this.#recordedAllowance) return;
     this.#recordedAllowance = serialized;
     this.allowance = allowance;
@@ -322,7 +355,7 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     const allReady = active.every(
       (pod) => isReady(pod) && (revisionOf(pod) === this.#template || isHeldPod(this.workload, pod)),
     );
-    return allReady && active.length === (this.spec.replicas ?? 1) && rollout?.isOpen !== true;
+    return allReady && active.length === this.replicas && rollout?.isOpen !== true;
   }
 
   /** Active pods, oldest first. */

@@ -15,7 +15,7 @@ import {
   template,
   wait,
 } from './script.ts';
-import { type Scenario, statefulSet } from './types.ts';
+import { type Scenario, type ScriptStep, statefulSet } from './types.ts';
 
 const zones = (replicas: number, updateStrategy: object) => ({
   replicas,
@@ -23,6 +23,26 @@ const zones = (replicas: number, updateStrategy: object) => ({
   updateStrategy,
 });
 const steps = (...all: object[]) => ({ type: 'InplaceUpdate', canary: { steps: all } });
+
+const RELEASING = {
+  type: 'InplaceUpdate',
+  heldOrdinals: [2, 3],
+  rollingUpdate: { maxUnavailable: 2 },
+  canary: { steps: [{ ordinals: [0], pause: {} }], progressDeadlineAbort: true },
+};
+
+const failsOn = (...ordinals: number[]): ScriptStep => ({
+  text: `r2 fails on ordinals ${ordinals.join(', ')}`,
+  by: 'cluster',
+  act: ({ api }) => {
+    for (const ordinal of ordinals) api.failing.add(`lobby-${ordinal} game:2`);
+  },
+});
+
+const aborted: ScriptStep = {
+  text: 'aborted',
+  until: ({ workflows }) => workflows.state.rollout?.view?.phase === 'Aborted',
+};
 
 export const ZONES: Scenario[] = [
   statefulSet({
@@ -81,10 +101,50 @@ export const ZONES: Scenario[] = [
   }),
   statefulSet({
     name: 'gsts-held-scaled-in',
-    title: 'A held ordinal that is scaled in takes no surge pod, and returns at its revision',
+    title: 'A held ordinal that is stopped with all the others takes no surge pod, and returns at its revision',
     spec: zones(3, { heldOrdinals: [2], rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }),
     isUndisturbed: true,
-    script: [scale(2), wait(10), template('r2'), stableAt('r2'), steadyState, scale(3), wait(10), steadyState],
+    script: [
+      ...[scale(0), wait(20), scale(2), wait(10)],
+      ...[template('r2'), stableAt('r2'), steadyState, scale(3), wait(10), steadyState],
+    ],
+  }),
+  statefulSet({
+    name: 'gsts-held-scale-in-waits',
+    title: 'A scale-in waits at a held ordinal, also through the loss of its pod and a rollout',
+    spec: zones(5, { type: 'InplaceUpdate', heldOrdinals: [3] }),
+    isUndisturbed: true,
+    script: [
+      ...[wait(3), scale(2), wait(10), steadyState, kubectlDelete(3), wait(10), steadyState],
+      ...[template('r2'), completed, hold(), wait(10), steadyState],
+    ],
+  }),
+  statefulSet({
+    name: 'gsts-released-aborted',
+    title: 'One released ordinal is updated alone, and a missed deadline returns it until it is held again',
+    spec: { ...zones(4, RELEASING), progressDeadlineSeconds: 60 },
+    isUndisturbed: true,
+    script: [
+      ...[failsOn(2, 3), wait(3), template('r2'), pausedAt(0), sendCommand('resume'), completed],
+      ...[hold(), aborted, steadyState, kubectlDelete(3), wait(10), hold(2, 3), wait(3), completed],
+    ],
+  }),
+  statefulSet({
+    name: 'gsts-released-in-turn',
+    title: 'Released ordinals follow the first one together, once that works',
+    spec: zones(4, { type: 'InplaceUpdate', heldOrdinals: [1, 2, 3], rollingUpdate: { maxUnavailable: 3 } }),
+    script: [wait(3), template('r2'), completed, hold(), wait(3), completed],
+  }),
+  statefulSet({
+    name: 'gsts-released-in-rollout',
+    title:
+      'An abort of a later rollout returns a released ordinal to its own revision, and the others to the stable one',
+    spec: { replicas: 3, updateStrategy: { heldOrdinals: [2] } },
+    isUndisturbed: true,
+    script: [
+      ...[wait(3), template('r2'), completed, strategy('a canary', steps({ canaryReplicas: 2, pause: {} }))],
+      ...[hold(), template('r5'), pausedAt(0), sendCommand('abort'), wait(3), steadyState],
+    ],
   }),
   statefulSet({
     name: 'gsts-held-in-hook',

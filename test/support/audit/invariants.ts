@@ -126,7 +126,7 @@ export function checkSurge({ pods, inForce, receivedMs, graceMs }: WriteContext)
 export function checkPartition(context: WriteContext, revision: string): string | undefined {
   const held = findHeldRevisions(context);
   if (held !== undefined) return held.includes(revision) ? undefined : `its ordinal is held at ${held.join(' or ')}`;
-  if (isStable(context, revision) || isNamedByStep(context)) return undefined;
+  if (isReturnOfReleased(context, revision) || isStable(context, revision) || isNamedByStep(context)) return undefined;
   const { before, pods, receivedMs, graceMs } = context;
   const replicas = Math.max(...context.inForce.map((workload) => getLimits(workload).replicas));
   const splits = listSplits(context, revision);
@@ -151,6 +151,15 @@ function findHeldRevisions({ inForce, after }: WriteContext): string[] | undefin
   });
   return revisions.length > 0 && revisions.every((each) => each !== undefined) ? [...new Set(revisions)] : undefined;
 }
+
+const isReturnOfReleased = ({ inForce, after }: WriteContext, revision: string): boolean =>
+  inForce.some(
+    (workload) =>
+      isStatefulSet(workload) &&
+      workload.status?.releasedOrdinals?.some(
+        (each) => each.ordinal === ordinalOf(after) && each.revision === revision,
+      ),
+  );
 
 const isNamedByStep = ({ inForce, following, after }: WriteContext): boolean =>
   [...inForce, ...upToNextStep(inForce[0], following)].some(({ spec, status }) =>

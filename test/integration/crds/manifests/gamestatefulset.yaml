@@ -136,7 +136,8 @@ status:
   createdInFull: true
   images: ["game:1", "game:2"]
   updateStrategy: { type: RollingUpdate, partition: 1, maxUnavailable: 1, maxSurge: 5 }
-  heldOrdinals: [{ ordinal: 2, revision: world-5d9755c8cc }]
+  heldOrdinals: [{ ordinal: 2, revision: world-5d9755c8cc, blocksScaleIn: true }]
+  releasedOrdinals: [{ ordinal: 1, revision: world-5d9755c8cc }]
   heldReplicas: 1
   currentRevision: world-5d9755c8cc
   previousRevisions: [world-6b8f7d4c9]
