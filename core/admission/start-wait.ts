@@ -44,7 +44,7 @@ export const isOrderedSet = (creator: Creator): boolean =>
 function listPodNames(creator: Creator): string[] {
   if (!hasOrdinals(creator)) return [];
   const [start = 0, reserved] = isGame(creator) ? [0, creator.spec.reserveOrders] : [creator.spec.ordinals?.start];
-  const { spec } = creator.kind === 'GameStatefulSet' ? withKeptReplicas(creator) : creator;
+  const { spec } = isGame(creator) ? withKeptReplicas(creator) : creator;
   const ordinals = firstOrdinals(resolveReplicas(spec), new Set(reserved));
   return ordinals.map((ordinal) => ordinalPodName(creator.metadata.name, start + ordinal));
 }

@@ -20,7 +20,7 @@ test('they wait for resume', () => {
   release.send('pause');
   release.set('a-2', { hasWaitingZones: true }).settle();
   expect(release.sent).toEqual([]);
-  expect(release.message).toMatch(/The released zones of \S+a-2 wait for resume/);
+  expect(release.message).toContain('The released zones of a-2 wait for resume');
   release.send('resume');
   expect(release.sent).toEqual(['admit a-2']);
 });

@@ -72,12 +72,28 @@ class ScenarioGenerator {
       ...{ name, title: name, isUndisturbed: true as const, ...sometimes(random, { pods: 0 }) },
       lifecycleHook: (run: number) =>
         (this.#hooksAlwaysSucceed || run % 3 !== 0 ? 'Successful' : 'Failed') as 'Successful' | 'Failed',
-      script: [...actions.flat(), ...this.#finalSteps()],
+      script: [
+        ...(this.#hasZones && random.chance(0.5) ? this.#release() : []),
+        ...actions.flat(),
+        ...this.#finalSteps(),
+      ],
     };
     const spec = { replicas: random.below(MAX_REPLICAS), updateStrategy: this.#strategy(), ...this.#optionalFields() };
     if (!this.#isStatefulSet) return deployment({ ...common, annotations: random.chance(0.25) ? INDEXES : {}, spec });
     const podManagementPolicy = random.pick(['OrderedReady', 'Parallel'] as const)!;
     return statefulSet({ ...common, spec: { ...spec, podManagementPolicy, ...this.#statefulSetFields() } });
+  }
+
+  /** Ordinals sit out a rollout, and most of them are then released. */
+  #release(): ScriptStep[] {
+    const rollout = [template(this.#random.pick(TEMPLATES.slice(1))!), wait(3), sendCommand('promote'), wait(40)];
+    return [
+      hold(...this.#ordinals(0.5)),
+      wait(3),
+      ...rollout,
+      hold(...this.#ordinals(0.1)),
+      wait(1 + this.#random.below(6)),
+    ];
   }
 
   #optionalFields(): object {
