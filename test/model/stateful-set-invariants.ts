@@ -87,14 +87,14 @@ export class StatefulSetChecker extends InvariantChecker {
   /** A released ordinal leaves its earlier revision only for an update, and alone until one of them has worked. */
   #checkReleased(pod: Pod, sentMs: number): void {
     const [ordinal, revision, recent] = [podOrdinal(pod), revisionOf(pod), this.recentSpecs(sentMs)];
-    if (recent.some((spec) => (earlierRevisionOf(spec, ordinal) ?? revision) === revision)) return;
+    const isReleased = (each: number): boolean =>
+      recent.some((spec) => earlierRevisionOf(spec, each) !== undefined) &&
+      recent.every((spec) => holds(spec, each) || (earlierRevisionOf(spec, each) ?? revision) !== revision);
+    if (!isReleased(ordinal)) return;
     if (!recent.some(({ target, ordering }) => target === revision && ordering?.released?.course === 'update'))
       this.report(`released pod ${pod.metadata.name} gets ${revision} without an update to it`);
     const ahead = this.active().filter(
-      (other) =>
-        podOrdinal(other) !== ordinal &&
-        revisionOf(other) === revision &&
-        recent.every((spec) => earlierRevisionOf(spec, podOrdinal(other)) !== undefined),
+      (other) => podOrdinal(other) !== ordinal && revisionOf(other) === revision && isReleased(podOrdinal(other)),
     );
     const hasWorked = ahead.some((other) => this.isAvailable(other)) || this.countDisruptionsSince(sentMs) > 0;
     if (ahead.length > 0 && !hasWorked)

@@ -150,6 +150,21 @@ test.each([
   );
 });
 
+test('the update of a released zone can be aborted', () => {
+  const rollout = rolloutOf(makeView());
+  const status = {
+    ...rollout.workload.status,
+    currentRevision: 'r2',
+    releasedOrdinals: [{ ordinal: 2, revision: 'r1' }],
+  };
+  const released = fromGameWorkload({ ...rollout.workload, status } as GameWorkload);
+  expect(released.open?.isRollback).toBe(true);
+  expect(listActions(released).at(-1)).toMatchObject({
+    verb: 'abort',
+    consequence: expect.stringMatching(/^Released zones return .*-2 at r1\.$/),
+  });
+});
+
 test('the pods of held and named zones say so', () => {
   const status = { currentRevision: 'r2', heldOrdinals: [{ ordinal: 1, revision: 'r1' }] };
   const steps = [{ ordinals: [0, 1] }, { pause: {} }, { ordinals: [0, 2] }];
