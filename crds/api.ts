@@ -224,6 +224,8 @@ export const CERTIFICATE_SECRET_ANNOTATION = 'holdfast.dev/certificate-secret';
 
 /** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */
 export const MAX_REPLICAS = 150_000;
+/** Lists of ordinals are part of the status and of workflow payloads. */
+export const MAX_ORDINALS = 256;
 
 /** Limits of the lists of snapshots in a ComputeBackupRepository's status. A pod's report holds fewer. */
 export const MAX_SHORT_IDS = 4096;

@@ -1,9 +1,8 @@
 /** The ordinals of a GameStatefulSet that sit out its rollouts. */
-import { z } from 'zod';
-import { count } from './primitives.ts';
 
-/** Lists of ordinals are part of the status and of workflow payloads. */
-export const MAX_ORDINALS = 256;
+import { z } from 'zod';
+import { MAX_ORDINALS } from './api.ts';
+import { count } from './primitives.ts';
 
 export const ordinalList = z.array(count).max(MAX_ORDINALS);
 

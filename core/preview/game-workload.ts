@@ -96,7 +96,6 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     { scaleIn, exactPodVisits: state.exactPodVisits },
   );
   const released = rollout?.state === 'staysAborted' ? 'return' : 'update';
-  const scaleInHold = describeScaleInHold({ ...state.applied, status: workload.status } as GameWorkload, pods);
   const phases = listPhases(outline).map(({ allowance, step }) => ({
     step,
     allowance,
@@ -106,9 +105,8 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     .map(({ step, events = [] }): PreviewStep => ({ pods: groupEvents(events), ...step }))
     .filter(hasContent);
   const { plan, allowance } = phases.at(-1)!;
-  const missingCanary = phases
-    .flatMap((phase) => phase.plan?.blockers ?? [])
-    .find(({ reason }) => reason === 'CanaryMissing');
+  const blockers = phases.flatMap((phase) => phase.plan?.blockers ?? []);
+  const missingCanary = blockers.find(({ reason }) => reason === 'CanaryMissing');
   const stall = missingCanary ? [missingCanary.message] : findStall(observed, plan!);
   const { held = [], outdated = [] } = Object.groupBy(
     unclaimedOf(simulation.pods).filter((pod) => revisionOf(pod) !== allowance?.revision),
@@ -142,7 +140,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     ],
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),
-      ...(scaleInHold ? [scaleInHold] : []),
+      ...[describeScaleInHold({ ...state.applied, status: workload.status } as GameWorkload, pods) ?? []].flat(),
       ...warnAboutVolumes(live, workload),
       ...warnAboutWorlds(live, workload, state.controllerRevisions, rollout),
       ...warnAboutPlayers(workload, state.pods),

@@ -2,8 +2,9 @@
  * An ordinal that leaves `heldOrdinals` at an old revision is released. The status keeps that revision until a rollout
  * has completed with the ordinal, so that an abort can return it there. It may never have run the stable revision.
  */
+import { MAX_ORDINALS } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { MAX_ORDINALS, type ReleasedOrdinal } from '../../crds/held-ordinals.ts';
+import type { ReleasedOrdinal } from '../../crds/held-ordinals.ts';
 import {
   heldOrdinalsOf,
   listHolds,

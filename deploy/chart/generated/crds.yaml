@@ -3055,7 +3055,7 @@ spec:
                           maxLength: 5
                           x-kubernetes-int-or-string: true
                     heldOrdinals:
-                      description: Ordinals that keep their revision, also when their pod is replaced. Rollouts, aborts and rollbacks complete without them. An ordinal that leaves the list is updated.
+                      description: Ordinals that keep their revision, also when their pod is replaced. Rollouts, aborts and rollbacks complete without them. A scale-in waits at them, unless it is to 0. An ordinal that leaves the list is updated by a rollout.
                       maxItems: 256
                       type: array
                       items:
@@ -4178,6 +4178,29 @@ spec:
                         description: The revision that it keeps. Absent until it has had a pod.
                         type: string
                         maxLength: 253
+                      blocksScaleIn:
+                        description: It has had a pod since it was last reserved or scaled to 0.
+                        type: boolean
+                releasedOrdinals:
+                  description: The ordinals that were held, until a rollout has completed with them.
+                  maxItems: 256
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - ordinal
+                      - revision
+                    properties:
+                      ordinal:
+                        type: integer
+                        description: An ordinal that has left `spec.updateStrategy.heldOrdinals`.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      revision:
+                        type: string
+                        maxLength: 253
+                        description: The revision that it had, and that an abort returns it to.
                 heldReplicas:
                   description: Number of active pods that are held at another revision than `updateRevision`.
                   type: integer

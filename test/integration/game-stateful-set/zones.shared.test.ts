@@ -13,7 +13,10 @@ const cluster = useSharedOperator('gamestatefulsets,pods,releases,events');
 
 function zones(name: string, version: number | 'broken', updateStrategy: object, spec: object = {}) {
   const labels = { app: name };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'game', image: `game:${version}` }] } };
+  const containers = [{ name: 'game', image: `game:${version}` }];
+  // Nothing opens this gate, so the game starts and is never ready.
+  const readinessGates = version === 'broken' ? [{ conditionType: 'example.com/never' }] : undefined;
+  const template = { metadata: { labels }, spec: { containers, readinessGates } };
   const shared = { serviceName: name, replicas: 3, podManagementPolicy: 'Parallel', revisionHistoryLimit: 0 };
   return {
     apiVersion: 'tkex.tencent.com/v1alpha1',
@@ -33,7 +36,7 @@ const untilVersions = (app: string, versions: string) => expect.poll(() => readV
 const readReady = async (name: string): Promise<Condition | undefined> =>
   findCondition((await cluster.get(`gamestatefulset/${name}`)).status?.conditions, 'Ready');
 
-/** Both zones of the workload have sat out a version that crashes. */
+/** Both zones of the workload have sat out a version that is never ready. */
 async function holdThroughBroken(name: string, strategy: object, spec: object = {}) {
   const apply = (version: 1 | 'broken', heldOrdinals: number[]) => {
     const updateStrategy = { type: 'InplaceUpdate', rollingUpdate: { maxUnavailable: 2 }, heldOrdinals, ...strategy };
@@ -133,7 +136,7 @@ if (IS_FULL)
       const hold = await holdThroughBroken(
         'late',
         { canary: { progressDeadlineAbort: true } },
-        { progressDeadlineSeconds: 3 },
+        { progressDeadlineSeconds: 5 },
       );
       await hold([]);
       await expect.poll(async () => (await readReady('late'))?.message).toMatch(/Aborted because .* are back at/);
@@ -142,36 +145,29 @@ if (IS_FULL)
       for (const each of [`${id}/rollout`, id]) await cluster.temporal.workflow.getHandle(each).terminate();
       await cluster.kubectl('delete', 'pod', 'late-1');
       const readSequence = async () => (await cluster.get('gamestatefulset/late')).status.sequences.rollout;
-      await expect.poll(readSequence, { timeout: 90_000 }).toBeGreaterThan(sequences.rollout);
+      await expect.poll(readSequence).toBeGreaterThan(sequences.rollout);
       await untilVersions('late', '1 1');
       expect(await readReady('late')).toMatchObject({ reason: 'RolloutAborted' });
     });
 
     test('a missed deadline only pauses on a world, and an abort asks', async () => {
-      const { template } = zones('world', 1, {}).spec;
       const target = 'gamestatefulset/world';
-      const apply = (version: number, heldOrdinals: number[]) => {
-        const containers = [
-          { name: 'game', image: `game:${version}`, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
-        ];
-        const volumes = [{ name: 'data', hostPath: { path: '/srv/world' } }];
-        // Nothing opens this gate, so version 2 starts and is never ready.
-        const readinessGates = version === 2 ? [{ conditionType: 'example.com/never' }] : undefined;
-        const spec = {
-          replicas: 1,
-          progressDeadlineSeconds: 5,
-          template: { ...template, spec: { containers, volumes, readinessGates } },
-        };
-        return cluster.apply(zones('world', version, { heldOrdinals, canary: { progressDeadlineAbort: true } }, spec));
+      const apply = (version: 1 | 'broken', heldOrdinals: number[]) => {
+        const strategy = { heldOrdinals, canary: { progressDeadlineAbort: true } };
+        const object = zones('world', version, strategy, { replicas: 1, progressDeadlineSeconds: 8 });
+        const { spec } = object.spec.template;
+        Object.assign(spec, { volumes: [{ name: 'data', hostPath: { path: '/srv/world' } }] });
+        Object.assign(spec.containers[0]!, { volumeMounts: [{ name: 'data', mountPath: '/data' }] });
+        return cluster.apply(object);
       };
-      for (const version of [1, 2]) {
+      for (const version of [1, 'broken'] as const) {
         await apply(version, [0]);
         await cluster.holdfast('status', target);
       }
-      await apply(2, []);
+      await apply('broken', []);
       await expect.poll(() => readReady('world')).toMatchObject({ reason: 'PausedForWorlds' });
       await expect(cluster.holdfast('abort', target)).rejects.toThrow('starts older versions on');
-      expect(await readVersions('world')).toBe('2');
+      expect(await readVersions('world')).toBe('broken');
       await cluster.holdfast('abort', target, '--yes');
       await untilVersions('world', '1');
     });
