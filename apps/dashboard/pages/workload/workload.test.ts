@@ -154,7 +154,7 @@ test('the update of a released zone can be aborted', () => {
   const rollout = rolloutOf(makeView());
   const status = {
     ...rollout.workload.status,
-    currentRevision: 'r2',
+    currentRevision: rollout.workload.status?.updateRevision,
     releasedOrdinals: [{ ordinal: 2, revision: 'r1' }],
   };
   const released = fromGameWorkload({ ...rollout.workload, status } as GameWorkload);
