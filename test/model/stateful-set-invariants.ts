@@ -247,7 +247,7 @@ export class StatefulSetChecker extends InvariantChecker {
         // The canary may have its size already, and a named pod is updated all the same.
         recent.every((spec) => !names(spec, ordinal) || names(spec, podOrdinal(other))) &&
         this.isAvailable(other) &&
-        recent.every(({ target }) => target !== revisionOf(other)),
+        recent.every((spec) => (returnOf(spec, podOrdinal(other)) ?? spec.target) !== revisionOf(other)),
     );
     const count = blocking.length + (this.isHighestFirst ? higher.length : 0);
     if (count > this.#tolerance(sentMs, this.#ownMoves))

@@ -196,7 +196,11 @@ function chooseOneAtATime(snapshot: StatefulSetSnapshot, movable: PodView[]): Po
   // With named or held ordinals, a slot that is about to be filled can be above the pod, and yet below the partition.
   const isFilling = snapshot.hasChosenOrdinals && snapshot.slots.some(({ view }) => view === undefined);
   const isComplete = !isFilling && countUnlistedBeyondPartition(snapshot, snapshot.slots) === 0;
-  const canProceed = areSlotsSettled && isComplete && broken.every(yieldsToEmptyPods) && started.length === 0;
+  // The pod of another revision's turn may still be starting. See released-slots.ts.
+  const isTurnOver =
+    !snapshot.awaitsReleased || snapshot.unavailable.every((view) => oldPods.has(view) || isDown(view));
+  const canProceed =
+    areSlotsSettled && isTurnOver && isComplete && broken.every(yieldsToEmptyPods) && started.length === 0;
   const chosen = [...new Set([...started, ...broken, ...next])];
   return { chosen, now: canProceed ? [...new Set([...next, ...broken])] : broken };
 }

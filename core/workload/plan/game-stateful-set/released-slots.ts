@@ -5,7 +5,7 @@
 import { HEALTHS } from '../../../game-stop/server.ts';
 import { releasedOrdinalsOf } from '../../../pods/held-ordinals.ts';
 import { Budget } from '../budget.ts';
-import { yieldsToEmptyPods } from '../occupied-pods.ts';
+import { sortEmptyFirst, yieldsToEmptyPods } from '../occupied-pods.ts';
 import { isDown, isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import { isInGracePeriodFor } from '../updates.ts';
@@ -52,7 +52,11 @@ function planReturn(base: PlanSnapshot, slots: Slot[]): Released {
       view?.isActive && view.revision !== releasedFrom ? [[view, releasedFrom!]] : [],
     ),
   );
-  const [first] = [...base.old, ...away.keys()]
+  const pending = new Set([...base.old, ...away.keys()]);
+  const inOrder = slots.flatMap(({ view }) => (view && pending.has(view) ? view : [])).reverse();
+  // A change of turns would cancel the hooks that have begun.
+  inOrder.sort((a, b) => Number(a.mark === undefined) - Number(b.mark === undefined));
+  const [first] = sortEmptyFirst(inOrder, base.input.workload)
     .filter((view) => !isOnUnreachableNode(view))
     .sort((a, b) => healthOf(a) - healthOf(b));
   const target = first && away.get(first);
