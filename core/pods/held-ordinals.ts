@@ -44,7 +44,11 @@ const sortHeld = (workload: GameWorkload): number[] => [...new Set(heldOrdinalsO
 export function listHolds(workload: GameWorkload, pods: readonly Pod[]): HeldOrdinal[] {
   const held = sortHeld(workload);
   if (held.length === 0) return [];
-  const recorded = new Map(recordedHoldsOf(workload).map((hold) => [hold.ordinal, hold]));
+  // An ordinal that is held again without a pod keeps what it had, unless a newer revision may have run on its world.
+  const released = workload.status?.newerWorlds ? [] : releasedOrdinalsOf(workload.status);
+  const recorded = new Map<number, HeldOrdinal>(
+    [...released, ...recordedHoldsOf(workload)].map((hold) => [hold.ordinal, hold]),
+  );
   const podsByOrdinal = new Map(pods.map((pod) => [ordinalOf(workload.metadata.name, pod.metadata.name), pod]));
   return held.map((ordinal) => {
     const [hold, pod] = [recorded.get(ordinal), podsByOrdinal.get(ordinal)];

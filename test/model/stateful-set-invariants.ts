@@ -6,6 +6,7 @@ import { firstOrdinals, ordinalOf, ordinalPodName } from '../../core/pods/ordina
 import { isActive, isScheduled, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import type { ReleasedOrdinal } from '../../crds/held-ordinals.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { getMountedClaims, type ModelApi } from './api-server.ts';
 import { awaitsPostUpdateHook, GRACE_MS, InvariantChecker, type SpecAt } from './invariants.ts';
@@ -66,8 +67,9 @@ export class StatefulSetChecker extends InvariantChecker {
     return pod === undefined ? this.#heldRevisions.get(ordinal) : revisionOf(pod);
   }
 
-  /** `seen` are the pods that the status was computed from. */
-  recordStatus(held: readonly number[], seen: readonly Pod[]): void {
+  /** `seen` are the pods that the status was computed from, and `released` those of the status before. */
+  recordStatus(held: readonly number[], seen: readonly Pod[], released: readonly ReleasedOrdinal[] = []): void {
+    for (const { ordinal, revision } of released) this.#heldRevisions.set(ordinal, revision);
     for (const ordinal of this.#heldRevisions.keys()) if (!held.includes(ordinal)) this.#heldRevisions.delete(ordinal);
     for (const pod of seen)
       if (held.includes(podOrdinal(pod))) this.#heldRevisions.set(podOrdinal(pod), revisionOf(pod));

@@ -213,6 +213,7 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     this.env.checker.recordStatus(
       due.holds.map(({ ordinal }) => ordinal),
       due.pods,
+      releasedOrdinalsOf(this.workload.status),
     );
     const stored = [recordedHoldsOf(this.workload), releasedOrdinalsOf(this.workload.status)];
     if (JSON.stringify(stored) === JSON.stringify([due.holds, due.released])) return;

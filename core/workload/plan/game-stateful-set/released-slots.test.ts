@@ -7,6 +7,7 @@ import {
   type StatefulSetOverrides,
   statefulSetPlanInput,
 } from '../../../../test/support/fixtures/stateful-sets.ts';
+import { listHolds } from '../../../pods/held-ordinals.ts';
 import { warnAboutWorldsOfAbort } from '../../../pods/world-record.ts';
 import type { Allowance } from '../../../rollout/types.ts';
 import { planDuringOutage } from '../../outage/plan.ts';
@@ -42,6 +43,11 @@ test.each<[string, StatefulSetOverrides, string]>([
   ['a pod that is lost meanwhile keeps its revision', { allowance: RETURN, pods: [zone(2, 'r2')] }, '-2 +0@r2 +1@r1'],
 ])('%s', (_, changes, expected) => {
   expect(moves(changes)).toBe(expected);
+});
+
+test('one that is held again without a pod keeps what it had', () => {
+  const { workload } = inputOf({ spec: { updateStrategy: { heldOrdinals: [2] } } });
+  expect(listHolds(workload, [])).toEqual([{ ordinal: 2, revision: 'r1' }]);
 });
 
 test('outage mode recreates them at what they had', () => {
