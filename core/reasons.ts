@@ -82,6 +82,7 @@ export const BLOCKER_REASONS = {
   FleetFull: { ...WAIT, isRoutine: true, stopsClock: true },
   /** The rollout answers it by starting the step again. */
   CanaryLost: WAIT,
+  ScaledToZero: { ...WAIT, stopsClock: true, isFromSpec: true },
   CanaryMissing: { ...FAILURE, isFromSpec: true, label: 'No canary' },
   ClaimPolicyMissing: DEGRADED,
   NoSeats: { ...RETRIED, degrades: true },
@@ -126,7 +127,6 @@ export const REASONS = {
   ReleaseDeleted: { ...FAILURE, hasOwnEvent: true },
   // Only on a Deployment.
   DeploymentPaused: PAUSE,
-  ScaledToZero: WAIT,
   HookFailed: STEP_HOOK,
   InvalidCanaryAnnotation: { ...FAILURE, preventsStart: true },
   InvalidRevision: { ...FAILURE, preventsStart: true },

@@ -261,6 +261,7 @@ function buildObservedState(
     ...(context.hasNeverServed === true ? { hasNeverServed: true as const } : {}),
     ...(ports.isClaimPolicyMissing?.() ? { isClaimPolicyMissing: true as const } : {}),
     ...(context.isAbortAutomatic && { isAbortAutomatic: true }),
+    ...(context.hasStepsAhead && { hasStepsAhead: true }),
     ...(context.isOutage === true ? { isOutage: true as const } : {}),
     ...nonDefaultNamespace(ports.temporalNamespace),
     // A terminating revision is treated as invalid, so that no pod moves to it.

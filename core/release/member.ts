@@ -131,8 +131,7 @@ function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgm
     step: stepIndex < stepCount ? stepIndex : undefined,
   });
   if (record?.last?.view.skipReason === 'rollback') judgment.isRollingBack = true;
-  // Its steps wait for pods, which may never come.
-  return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
+  return judgment;
 }
 
 /** Holdfast labels the stable ReplicaSet of a Deployment with the annotation, in both modes. */
@@ -192,7 +191,8 @@ function findState({ outcome, isOpen, isPausedInSpec, gate }: Rollout): Pick<Jud
   // Messages have pod counts and times, which would change the status of the Release again and again.
   const { reason } = outcome;
   if (outcome.state === 'failed') return { state: 'Failed', cause: reason };
-  if (!isOpen) return { state: 'Current' };
+  // Steps at zero replicas wait for pods, which may never come.
+  if (!isOpen || reason === SCALED_TO_ZERO.reason) return { state: 'Current' };
   const isPausedByOwner = outcome.state === 'paused' && reason !== 'PausedByRelease';
   const pause = isPausedByOwner ? reason : isPausedInSpec ? 'PausedByUser' : undefined;
   if (gate === 'Updated') return { state: 'Updated' };

@@ -37,6 +37,15 @@ describe('isFirstCreation, without pods', () => {
     expect(isFirstCreation({ ...buildObservation(), workload, pods: [], ...changes })).toBe(want);
   });
 
+  it.each<[string, number, object, boolean]>([
+    ['is false at zero replicas', 0, {}, false],
+    ['is false for an edit that comes with the scale-out', 3, {}, false],
+    ['is true if no pod has ever been ready', 0, { hasNeverServed: true }, true],
+  ])('with steps, %s', (_title, replicas, changes, want) => {
+    const workload = aWorkload({ replicas, updateStrategy: { canary: { steps: [{ canaryReplicas: 1 }] } } });
+    expect(isFirstCreation({ ...buildObservation(), workload, pods: [], ...changes })).toBe(want);
+  });
+
   it('is true for a member whose first template was rejected', () => {
     const workload = aWorkload({ replicas: 1 });
     workload.metadata.labels = member;

@@ -20,6 +20,7 @@ export const findWorkloadSkipReason = (input: Input & { updateRevision: string }
 export function readStableHistory(input: Input): StableHistory {
   const { workload, revisions, controllerRevisions = [], stableRevision: stable } = input;
   const { currentRevision = stable, updateRevision, previousRevisions, readyReplicas } = workload.status ?? {};
+  const fleet = workload.kind === 'GameDeployment' ? workload.status?.fleet : undefined;
   const stored: StableHistory = {
     stable: currentRevision,
     previous: previousRevisions ?? derivePreviousRevisions(controllerRevisions, currentRevision),
@@ -28,7 +29,7 @@ export function readStableHistory(input: Input): StableHistory {
   };
   // Without pods, and until a first one is ready, a template becomes stable with no rollout. It may never have run.
   const hasRun =
-    Boolean(readyReplicas) ||
+    Boolean(readyReplicas || fleet?.claimed) ||
     (updateRevision ?? currentRevision) !== currentRevision ||
     controllerRevisions.some((each) => each.metadata.name === currentRevision && readSummary(each));
   const previous = previousAfter(stored, stable).filter((name) => hasRun || name !== currentRevision);

@@ -82,8 +82,9 @@ export function recoverStable(
   const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
   const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
-  // The next pod of a Release's member must not get the template before its stage.
-  const isKept = hasPods || hasReleaseLabel({ metadata }) || isRolloutStopped(status, updateRevision);
+  // The next pod must not get the template before its steps, or before the stage of its Release.
+  const isGated = stepsOf(spec).length > 0 || hasReleaseLabel({ metadata });
+  const isKept = hasPods || isGated || isRolloutStopped(status, updateRevision);
   if (recorded !== undefined && isKept)
     return advanceStable(recorded, recoverPassedRevision(workload), { workload, pods, updateRevision, nowMs });
   if (!hasPods) return updateRevision;

@@ -181,3 +181,6 @@ export function addWorkloadNotice(state: WorkloadState, text: string): void {
 
 export const isAbortAutomatic = ({ rollout }: Pick<WorkloadState, 'rollout'>): boolean =>
   rollout?.isOpen === true && rollout.view?.abortedBecause !== undefined;
+
+export const hasStepsAhead = ({ rollout }: Pick<WorkloadState, 'rollout'>): boolean =>
+  rollout?.isOpen === true && rollout.view !== null && rollout.view.stepIndex < rollout.view.stepCount;

@@ -5,7 +5,7 @@ import { memoryOf } from '../../core/workload/memory.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import { findPassedRevision } from '../../core/workload/rollout-choice.ts';
 import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notifications.ts';
-import { allowanceInForce, isAbortAutomatic, type WorkloadState } from '../../core/workload/state.ts';
+import { allowanceInForce, hasStepsAhead, isAbortAutomatic, type WorkloadState } from '../../core/workload/state.ts';
 
 export function buildPlanContext(state: WorkloadState): PlanContext {
   const { stableRevision, invalid, unresolved, issued, backOff, startFailures, hookCommands } = state;
@@ -27,6 +27,7 @@ export function buildPlanContext(state: WorkloadState): PlanContext {
     ...created,
     ...unserved,
     ...(isAbortAutomatic(state) && { isAbortAutomatic: true }),
+    ...(hasStepsAhead(state) && { hasStepsAhead: true }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
+import { isClaimed } from '../../claims/claim.ts';
 import { findUnapplied } from '../../pods/in-place/container-writes.ts';
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, imagePatchOf } from '../../pods/in-place/state.ts';
@@ -12,6 +13,7 @@ import {
   revisionOf,
 } from '../../pods/predicates.ts';
 import { factsOf } from '../../reasons.ts';
+import { keepsAllOld } from '../../rollout/allowance.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import { getResolvedLimits, type PlanSnapshot } from './snapshot.ts';
@@ -94,11 +96,21 @@ export function getOnDeleteBlockers({ isPaused, target }: PlanSnapshot, remainin
   return [{ reason: 'WaitsForDeletion', message, pod }];
 }
 
+/** Reports steps that would pass without any pod. At an empty buffer, a claimed pod can be the canary. */
+export function getScaleOutBlockers({ input, target, stable, limits, outsideBuffer }: PlanSnapshot): Blocker[] {
+  const isEmpty = limits.replicas === 0 && input.workload.spec.replicas === 0;
+  if (!isEmpty || !input.hasStepsAhead || input.hasNeverServed || target === stable) return [];
+  if (outsideBuffer.some(({ pod, revision }) => revision === target && isClaimed(pod))) return [];
+  return [{ reason: 'ScaledToZero', message: 'The canary needs pods, and continues when spec.replicas is raised.' }];
+}
+
 /** Reports a timed pause whose last canary pod is gone and is not being replaced, as after a scale-in. */
 export function getLostCanaryBlockers(snapshot: PlanSnapshot, moves: Move[]): Blocker[] {
   const { input, target } = snapshot;
   const { replicas, partition } = getResolvedLimits(snapshot);
-  if (!input.allowance?.isTimed || (partition >= replicas && input.allowance.ordinals === undefined)) return [];
+  if (!input.allowance?.isTimed) return [];
+  const isScaledAway = !keepsAllOld(input.allowance) && getScaleOutBlockers(snapshot).length > 0;
+  if (partition >= replicas && input.allowance.ordinals === undefined && !isScaledAway) return [];
   const hasCanary =
     input.pods.some((pod) => revisionOf(pod) === target) ||
     input.issued.some(({ revision }) => revision === target) ||

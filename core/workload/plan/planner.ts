@@ -14,6 +14,7 @@ import {
   getLostCanaryBlockers,
   getOnDeleteBlockers,
   getRejectedWriteBlockers,
+  getScaleOutBlockers,
   getUnavailableBlockers,
   getUnconfirmedUpdateBlockers,
   summarizeBlockers,
@@ -101,7 +102,9 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
   const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
+  const scaleOut = getScaleOutBlockers(snapshot);
   const reached =
+    scaleOut.length === 0 &&
     !snapshot.prewarm.isHolding &&
     hold.forSave === undefined &&
     !mayBeSuperseded(input, snapshot.target) &&
@@ -135,6 +138,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...(waits.length > 0 ? waits : unavailable),
       ...getUnconfirmedUpdateBlockers(snapshot),
       ...onDelete,
+      ...scaleOut,
       ...failingNodes.blockers,
     ]),
     inTransition:

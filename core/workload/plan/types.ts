@@ -208,6 +208,8 @@ export interface PlannerState {
   hasNeverServed?: true;
   /** A failure has aborted the rollout, and not a person. */
   isAbortAutomatic?: true;
+  /** The rollout has not passed its last step. */
+  hasStepsAhead?: true;
   /** The plan is for the leader in outage mode, not for the workflow. See core/workload/outage. */
   isOutage?: true;
 }

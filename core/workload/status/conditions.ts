@@ -104,7 +104,9 @@ const countReserved = ({ counts }: WorkloadAssessment['plan']): number => counts
 
 function computeReady(assessment: WorkloadAssessment): ConditionResult {
   const cause = findNotReadyCause(assessment);
-  if (cause !== null) return { status: 'False', ...cause };
+  // Helm, Flux and Argo CD would wait for a scale-out that may never come. They do not for a Deployment either.
+  const isIdle = cause?.reason === 'ScaledToZero' && assessment.plan.counts.replicas === 0;
+  if (cause !== null) return { status: isIdle ? 'True' : 'False', ...cause };
   const { counts, resolved } = assessment.plan;
   const pods = counts.fleet ? describeFleet(counts.fleet) : describeAllAvailable(resolved.replicas);
   const message = `${pods} and no rollout is open`;
@@ -228,8 +230,9 @@ const rolloutCompleted = ({ updateRevision, plan: { counts } }: WorkloadAssessme
   message: `The rollout to ${updateRevision} is complete${counts.held ? `, except for ${counts.held} held ${counts.held === 1 ? 'pod' : 'pods'}` : ''}`,
 });
 
-function computePaused({ pause }: WorkloadAssessment): ConditionResult {
-  return pause === null
+function computePaused(assessment: WorkloadAssessment): ConditionResult {
+  const pause = assessment.pause ?? assessment.blockers.find(({ reason }) => reason === 'ScaledToZero');
+  return pause === undefined
     ? { status: 'False', reason: 'NotPaused', message: 'Nothing is paused' }
     : { status: 'True', ...pause };
 }

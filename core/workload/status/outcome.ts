@@ -30,6 +30,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const isPausedByRollout = status.pauseConditions?.[0]?.reason === reason && !isFromSpec && stalled === undefined;
   if (isPausedByRollout && isResumePending(metadata, token, status.consumedResume)) return NOT_OBSERVED;
   if (stalled !== undefined) return { ...details, state: 'failed' };
+  if (reason === 'ScaledToZero') return { ...details, state: 'paused' };
   if (condition.status === 'True' && updated + held === status.replicas) return { ...details, state: 'completed' };
   return { ...details, state: waitsForUser(workload, reason) ? 'paused' : 'progressing' };
 }

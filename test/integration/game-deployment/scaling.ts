@@ -83,17 +83,20 @@ export const scaling: WorkloadScenarios = {
     await ns.untilPods({ 'game:2': 2 });
   },
 
-  'scales to zero and back, skipping the steps of a template change made at zero': async (fixture) => {
+  'keeps the steps of a template change at zero replicas for the next scale-out': async (fixture) => {
     const ns = await fixture.namespace('zero');
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    await ns.untilPods({ 'game:1': 2 });
+    const steps = canary([{ canaryReplicas: 1 }, { pause: {} }]);
+    await ns.apply(gameDeployment('lobby', { replicas: 3, ...steps }));
+    await ns.untilReady('lobby');
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
     await ns.untilPods({});
+    await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...steps }));
+    const hasReason = (reason: string) =>
+      ns.kubectl('wait', 'gd/lobby', `--for=jsonpath={.status.conditions[?(@.type=="Paused")].reason}=${reason}`);
+    await hasReason('ScaledToZero');
     await ns.untilReady('lobby');
-    await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...canary([{ pause: {} }]) }));
-    await ns.untilReady('lobby');
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await ns.untilPods({ 'game:2': 2 });
-    await ns.untilReady('lobby');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await hasReason('PausedByCanaryPauseStep');
+    await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
   },
 };

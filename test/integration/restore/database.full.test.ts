@@ -116,7 +116,8 @@ async function moveOn(scenario: Scenario) {
   await twice.isDone('2 2');
   await twice.setImage(3).then(() => twice.isAtStep(1));
   await emptied.scale(0).then(() => emptied.isDone(''));
-  await emptied.setImage(2).then(() => emptied.isDone(''));
+  await emptied.setImage(2).then(() => emptied.has('ScaledToZero'));
+  await tell([emptied], 'promote').then(() => emptied.isDone(''));
   await emptied.scale(2).then(() => emptied.isDone('2 2'));
   await all([...aborted, edited], (app) => app.isAborted('1 1'));
   await all(paused, (app) => app.has('PausedByUser'));

@@ -27,7 +27,7 @@ import {
 import type { Move, NodeSummary, Plan, PlanInput, VolumeClaimSummary } from '../../../core/workload/plan/types.ts';
 import { listReleased } from '../../../core/workload/released-ordinals.ts';
 import { isFirstCreation } from '../../../core/workload/rollout-choice.ts';
-import { allowanceInForce } from '../../../core/workload/state.ts';
+import { allowanceInForce, hasStepsAhead } from '../../../core/workload/state.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
@@ -132,6 +132,7 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
       ...this.planInput(observation),
       ...own,
       ...hooks,
+      ...(hasStepsAhead(this.workflows.state) && { hasStepsAhead: true as const }),
       findVolumeClaim: (name: string) => claims[name],
       nodes: this.#nodes(),
     };
