@@ -50,7 +50,7 @@ import {
 } from './claim.ts';
 import { isJoined } from './joins.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
-import { isAbandoned, isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
+import { isAbandoned, isLastResort, isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
 import { planShare, shareOf } from './share.ts';
 import {
   findAbortedRevision,
@@ -222,7 +222,7 @@ function countPlaces(input: OfferInput, state: Changes | undefined, isTold: bool
   if (claimsPerPod === undefined || isTerminating(workload)) return undefined;
   if (state === undefined ? isOffered(pod) : state.labels?.[STATE_LABEL] === 'free')
     return mustEmpty(pod, workload, node) ? 1 : claimsPerPod;
-  if (state !== undefined || !isShared(pod) || isTold) return undefined;
+  if (state !== undefined || !isShared(pod) || (isTold && !isLastResort(pod, workload))) return undefined;
   return mayStayOpen(pod, workload, node, nowMs) && !lacksAddress(input) ? claimsPerPod : undefined;
 }
 

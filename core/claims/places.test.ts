@@ -89,6 +89,12 @@ it.each<[string, { build(): Pod }, Partial<OfferInput>]>([
   expect(planFor(pod, changes)?.labels).toEqual({ [OPEN_LABEL]: null });
 });
 
+it('at an empty buffer, an outdated pod keeps its room, unless its revision was abandoned', () => {
+  const idle = (previousRevisions: string[]) => fleet({ currentRevision: 'r2', previousRevisions }, { replicas: 0 });
+  expect(planFor(shared('r1'), idle(['r1']))?.labels).toEqual({ [OUTDATED_LABEL]: 'true' });
+  expect(planFor(shared('r1'), idle([]))?.labels).toMatchObject({ [OPEN_LABEL]: null });
+});
+
 it('a shared pod is closed and labeled for as long as its node is cordoned', () => {
   expect(planFor(shared(), CORDONED)?.labels).toEqual({ [OPEN_LABEL]: null, [LEAVING_LABEL]: 'true' });
   const labeled = shared().with(({ metadata }) => Object.assign(metadata.labels!, { [LEAVING_LABEL]: 'true' }));

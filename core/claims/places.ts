@@ -69,8 +69,12 @@ export function closesAtMs(pod: Pod, { spec }: GameDeployment): number {
 export const mustEmpty = (pod: Pod, workload: GameDeployment, node: Node): boolean =>
   isOutdated(pod, workload) || findLeavingTaints(node).length > 0;
 
+/** At an empty buffer no successor comes, so the servers of an earlier stable revision keep their room. They go last. */
+export const isLastResort = (pod: Pod, workload: GameDeployment): boolean =>
+  workload.spec.replicas === 0 && !isAbandoned(pod, workload);
+
 export function mayStayOpen(pod: Pod, workload: GameDeployment, node: Node | undefined, nowMs: number): boolean {
-  if (node === undefined || !isNodeReady(node) || mustEmpty(pod, workload, node) || awaitsPing(pod)) return false;
+  if (node === undefined || !isNodeReady(node) || findLeavingTaints(node).length > 0 || awaitsPing(pod)) return false;
   // After a canceled deletion, the post-update hook must first undo what the pre-delete hook has told the server.
   if (isListedForDeletion(pod, workload) || (getMoveMark(pod) ?? getPostUpdateMark(pod)) !== undefined) return false;
   // A pod that has restarted is spent after its last claim.
