@@ -2,6 +2,9 @@
 import { conditionsOf } from '../../../core/deployment/conditions.ts';
 import { applyAllowance, type RolloutRecord, readRecord, withRecord } from '../../../core/deployment/rollout-record.ts';
 import { isReady } from '../../../core/pods/predicates.ts';
+import { specKeyOf } from '../../../core/deployment/rollout-spec.ts';
+import { CANARY_ANNOTATION } from '../../../crds/api.ts';
+import type { Canary } from '../../../crds/canary.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { rolling, SimulatedDeployment } from '../../support/fixtures/deployments.ts';
@@ -29,6 +32,24 @@ export class ModelDeployment {
     this.#cluster.edit({ template: { metadata, spec: { containers: [{ name: 'game', image: imageOf(version) }] } } });
   }
 
+  scale(replicas: number): void {
+    this.#cluster.edit({ replicas });
+  }
+
+  editSteps(steps: Canary['steps']): void {
+    const annotations = this.#cluster.deployment.metadata.annotations!;
+    annotations[CANARY_ANNOTATION] = JSON.stringify({ ...JSON.parse(annotations[CANARY_ANNOTATION]!), steps });
+  }
+
+  loseRollout(): void {
+    this.rollouts.restore();
+  }
+
+  /** A Deployment's own workflow keeps no state. */
+  loseWorkflows(): void {
+    if (this.rollouts.current && !this.rollouts.current.state.closed) this.loseRollout();
+  }
+
   tick(): void {
     const cluster = this.#cluster;
     cluster.input = { nowMs: this.#nodes.nowMs };
@@ -45,6 +66,9 @@ export class ModelDeployment {
     if (action?.type === 'start-rollout') {
       const { record, spec, skipReason } = action;
       this.rollouts.start({ ...spec, fromRevision: record.from, toRevision: record.to, ...record, skipReason });
+    } else if (action?.type === 'send-revise') {
+      current!.revise(action.spec);
+      this.#store({ ...action.record, spec: specKeyOf(action.spec) });
     } else if (action?.type === 'send-reached') {
       current!.reach(0, action.record.last!.sequence);
       this.#store({ ...action.record, reached: action.record.last!.sequence });
@@ -63,7 +87,7 @@ export class ModelDeployment {
     const unreadyLast = own().sort((left, right) => Number(isReady(right)) - Number(isReady(left)));
     for (const pod of unreadyLast.slice(set.spec.replicas)) this.#nodes.delete(pod);
     while (own().length < set.spec.replicas) {
-      const metadata = { name: `web-${++this.#serial}`, labels: { set: set.metadata.name } };
+      const metadata = { name: `${set.metadata.name}-${++this.#serial}`, labels: { set: set.metadata.name } };
       this.#nodes.put({ metadata, spec: set.spec.template.spec });
     }
     const ready = own().filter(isReady).length;

@@ -6,6 +6,7 @@ import { applyMeasurement } from '../../../core/hooks/metric-result.ts';
 import { isTerminal } from '../../../core/hooks/phases.ts';
 import { findCrash, findLatestCrash } from '../../../core/pods/crash.ts';
 import { applySupersede } from '../../../core/rollout/events.ts';
+import { resumePointOf } from '../../../core/rollout/initial-state.ts';
 import type { RolloutStart } from '../../../core/rollout/state.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import type { HookRun, MetricResult } from '../../../crds/hook-run.ts';
@@ -14,7 +15,10 @@ import { RolloutScenario } from '../../support/fixtures/rollout.ts';
 import type { Draw } from './draw.ts';
 import type { Nodes } from './nodes.ts';
 
-const WINDOW = new Map(Object.entries({ MinWindow: '3s', MaxWindow: '8s' }));
+const MIN_WINDOW_MS = 3_000;
+const WINDOW = new Map(Object.entries({ MinWindow: `${MIN_WINDOW_MS}ms`, MaxWindow: '12s' }));
+
+type Start = Partial<RolloutStart> & Pick<RolloutStart, 'steps' | 'fromRevision' | 'toRevision'>;
 
 interface Measuring {
   createdAtMs: number;
@@ -24,6 +28,7 @@ interface Measuring {
 
 export class Rollouts {
   current: RolloutScenario | undefined;
+  onViolation = (_violation: string): void => {};
   readonly #runs = new Map<string, Measuring>();
   readonly #draw: Draw;
   readonly #nodes: Nodes;
@@ -44,11 +49,7 @@ export class Rollouts {
     return this.#runs.get(this.current?.state.background?.hookRun ?? '')?.result?.measurements?.at(-1)?.phase;
   }
 
-  start({
-    steps,
-    ...start
-  }: Partial<RolloutStart> & Pick<RolloutStart, 'steps' | 'fromRevision' | 'toRevision'>): void {
-    const { nowMs } = this.#nodes;
+  start(start: Start): void {
     const number = (this.current?.state.number ?? 0) + 1;
     const by = {
       number,
@@ -56,10 +57,21 @@ export class Rollouts {
       rolledBack: !!start.rolledBack,
       stableRevision: start.fromRevision,
     };
-    if (this.current) this.current.state = applySupersede(this.current.state, by, nowMs);
+    if (this.current) this.current.state = applySupersede(this.current.state, by, this.#nodes.nowMs);
     this.#runs.clear();
+    this.#run({ ...start, number });
+  }
+
+  /** Replaces a workflow run that was lost. Its HookRuns go on. */
+  restore(resumeAt = resumePointOf(this.current!.state.view), start: Partial<Start> = {}): void {
+    const { steps, fromRevision, toRevision, rolledBack, safeguards, number, clock } = this.current!.state;
+    const settings = { steps, safeguards, progressDeadlineSeconds: clock.limitMs! / 1000 };
+    this.#run({ ...settings, fromRevision, toRevision, rolledBack, ...start, number, resumeAt });
+  }
+
+  #run({ steps, ...start }: Start): void {
     const workload = `${this.#draw.kind.toLowerCase()}/default/lobby`;
-    const rollout = new RolloutScenario(steps, { ...start, workload, number }, nowMs);
+    const rollout = new RolloutScenario(steps, { ...start, workload }, this.#nodes.nowMs);
     rollout.staysAvailable = false;
     rollout.readEvidence = ({ readsPods, hookRun, sinceMs }) => {
       const { result } = this.#runs.get(hookRun ?? '') ?? {};
@@ -98,13 +110,26 @@ export class Rollouts {
   }
 
   #measure(run: Measuring): void {
-    const { metric } = this.#draw;
-    const { nowMs, samples } = this.#nodes;
-    const pods = this.#nodes.history.list(this.current!.state.toRevision, this.#canary, nowMs);
-    const live = resolveLiveArguments(metric.provider, WINDOW, { pods, awaitedAtMs: run.createdAtMs }, nowMs);
+    const { metric, kind, matchSeconds } = this.#draw;
+    const { nowMs, samples, watched, mixed } = this.#nodes;
+    const { toRevision } = this.current!.state;
+    const canary = {
+      pods: watched.history.list(toRevision, this.#canary, nowMs),
+      awaitedAtMs: run.createdAtMs,
+      ...(matchSeconds && { knownSinceMs: watched.sinceMs }),
+      ...(kind === 'Deployment' && { pattern: `${toRevision}-[0-9]+` }),
+    };
+    const live = resolveLiveArguments(metric.provider, WINDOW, canary, nowMs);
     if ('waitsFor' in live) return;
-    const [names, fromMs] = [live.args.get('CanaryPods')!.split('|'), 1000 * Number(live.args.get('From'))];
-    const selected = samples.filter(({ pod, atMs }) => names.includes(pod) && atMs >= fromMs);
+    const [names, fromMs] = [new RegExp(`^(${live.args.get('CanaryPods')})$`), 1000 * Number(live.args.get('From'))];
+    const selected = samples.filter(({ pod, atMs }) => names.test(pod) && atMs >= fromMs);
+    const version = this.#nodes.versionOf(this.#canary[0]!);
+    if (selected.some((sample) => sample.version !== version)) this.onViolation('a check counts another version');
+    // Metrics cannot tell the versions of one name apart, and only a fleet waits for a controller that has restarted.
+    const sinceMs = Math.max(nowMs - MIN_WINDOW_MS, matchSeconds ? 0 : watched.sinceMs);
+    const due = samples.filter((each) => each.version === version && each.atMs > sinceMs && !mixed.has(each.pod));
+    if (kind !== 'GameStatefulSet' && due.some((each) => !selected.includes(each)))
+      this.onViolation('a check misses a pod');
     if (selected.length === 0 && live.isPartial) return;
     const verdict = selected.some(({ hasErrors }) => hasErrors) ? 'Failed' : 'Successful';
     const [phase, now] = [selected.length === 0 ? ('Inconclusive' as const) : verdict, formatRfc3339(nowMs)] as const;

@@ -1,11 +1,13 @@
-/** One seeded history of releases, reverts, commands and faults, and the promises that it must keep. */
+/** One seeded history of releases, reverts, commands, edits, matches and faults, and the promises that it must keep. */
+import { isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { PodHistory } from '../../../core/pods/history.ts';
 import { findCrash } from '../../../core/pods/crash.ts';
 import { currentStep, type RolloutState } from '../../../core/rollout/state.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Random } from '../random.ts';
 import { ModelDeployment } from './deployment.ts';
-import { type Draw, drawVersion, drawWorkload, imageOf, type Version } from './draw.ts';
+import { type Draw, drawSteps, drawVersion, drawWorkload, imageOf, type Version } from './draw.ts';
 import { ModelGameWorkload } from './game-workload.ts';
 import { Nodes } from './nodes.ts';
 
@@ -35,6 +37,10 @@ export class Run {
   #hasCrashed = false;
   #isRollback = false;
   #wasInSteps = false;
+  /** Whether a pod has had the template since its rollout began. */
+  #hasRun = false;
+  /** Since when `replicas` has been 0. */
+  #emptySinceMs: number | undefined;
 
   constructor(seed: number) {
     this.#random = new Random(seed);
@@ -52,6 +58,7 @@ export class Run {
     for (let second = 0; second < 8; second += 1) this.#tick();
     this.#nodes.onCrash = (pod, version) => this.#onCrash(pod, version);
     this.#nodes.onGiven = (version) => this.#onGiven(version);
+    this.#workload.rollouts.onViolation = (violation) => this.#demand(false, violation);
   }
 
   get #rollout() {
@@ -61,6 +68,7 @@ export class Run {
   play(): this {
     for (let second = 0; second < SECONDS; second += 1) {
       if (this.#random.chance(0.08)) this.#act();
+      else if (this.#random.chance(this.#emptySinceMs ? 0.04 : 0.02)) this.#disturb();
       this.#tick();
     }
     this.#converge();
@@ -81,10 +89,13 @@ export class Run {
   #tick(): void {
     const before = this.#rollout?.state.view.message;
     this.#nodes.tick();
+    this.#allocate();
     this.#workload.rollouts.tick();
     this.#judge();
     this.#workload.tick();
     this.#judge();
+    const isUnchecked = !this.#shipped.includes(this.#template) && (this.#rollout?.state.number ?? 0) <= this.#outdatedNumber;
+    this.#demand(!isUnchecked || this.#countPods(this.#template) === 0, 'a version gets a pod without a rollout');
     for (const [version, count] of this.#left) {
       this.#demand(this.#countPods(version) <= count, 'a rollback is undone');
       this.#left.set(version, this.#countPods(version));
@@ -106,6 +117,33 @@ export class Run {
     else if (act === 'drain' && pod && this.draw.hasCrashSignals) this.#nodes.delete(pod);
   }
 
+  #allocate(): void {
+    const { matchSeconds } = this.draw;
+    if (matchSeconds === undefined) return;
+    const share = 1 / Math.max(2, matchSeconds / 2);
+    for (const pod of this.#nodes.active) if (isFree(pod) && this.#random.chance(share)) this.#nodes.claim(pod, matchSeconds);
+  }
+
+  #disturb(): void {
+    const isOpen = this.#rollout !== undefined && !this.#rollout.state.closed;
+    const act = this.#random.pick(['scale', 'scale', 'edit', 'lose rollout', 'lose workflows', 'restart'] as const)!;
+    if (act === 'scale' && this.draw.hasCrashSignals) this.#scale(this.#emptySinceMs ? this.draw.replicas : 0);
+    else if (act === 'edit') this.#workload.editSteps(drawSteps(this.#random, this.draw.check));
+    else if (act === 'lose rollout' && isOpen) this.#workload.loseRollout();
+    else if (act === 'lose workflows') this.#workload.loseWorkflows();
+    else if (act === 'restart') this.#nodes.watched = { history: new PodHistory(), sinceMs: this.#nodes.nowMs };
+    else return;
+    this.#note(act);
+    if (isOpen) this.seen.add(act);
+    // The next act must find the result.
+    for (let second = 0; second < 3; second += 1) this.#tick();
+  }
+
+  #scale(replicas: number): void {
+    this.#emptySinceMs = replicas === 0 ? this.#nodes.nowMs : undefined;
+    this.#workload.scale(replicas);
+  }
+
   #apply(version: Version): void {
     if (version === this.#template) return;
     this.#note(`apply ${JSON.stringify(version)}`);
@@ -114,6 +152,7 @@ export class Run {
     if (this.#hasShipped() && version !== this.#shipped.at(-1)) this.#ship('shipped with an unready pod');
     [this.#isRollback, this.#wasInSteps] = [false, false];
     this.#outdatedNumber = this.#rollout?.state.number ?? 0;
+    if (this.#emptySinceMs) this.seen.add('applied at zero');
     this.#nodes.versions.set(imageOf(version), version);
     this.#template = version;
     this.#workload.apply(version);
@@ -168,13 +207,17 @@ export class Run {
   }
 
   get #hasAllPods(): boolean {
-    const { active } = this.#nodes;
-    return active.length > 0 && active.every((pod) => this.#nodes.versionOf(pod) === this.#template);
+    const replicas = this.#replicas;
+    return replicas.length > 0 && replicas.every((pod) => this.#nodes.versionOf(pod) === this.#template);
+  }
+
+  get #replicas(): Pod[] {
+    return this.#nodes.active.filter((pod) => !isClaimed(pod));
   }
 
   #hasShipped(): boolean {
     const { state } = this.#rollout ?? {};
-    if (state === undefined || this.#template === this.#shipped.at(-1) || !this.#hasAllPods) return false;
+    if (state === undefined || this.#template === this.#shipped.at(-1) || !(this.#hasAllPods || state.closed)) return false;
     return currentStep(state) === undefined && !state.aborted && !state.background?.failure;
   }
 
@@ -186,7 +229,9 @@ export class Run {
   #judge(): void {
     const { state } = this.#rollout ?? {};
     if (state === undefined || state.number <= this.#outdatedNumber) return;
-    if (state.number !== this.#attempt?.number) [this.#hasCrashed, this.#wasInSteps] = [false, false];
+    if (state.number !== this.#attempt?.number) [this.#hasCrashed, this.#wasInSteps, this.#hasRun] = [false, false, false];
+    this.#hasRun ||= this.#countPods(this.#template) > 0;
+    const isNewlyAborted = state.aborted && !this.#attempt?.aborted;
     const isNewlyCompleted = state.closed?.outcome === 'Completed' && this.#attempt?.closed === undefined;
     this.#attempt = state;
     const { quality } = this.#template;
@@ -195,9 +240,9 @@ export class Run {
     this.#wasInSteps = isInSteps;
     if (isNewlyCompleted && this.#hasShipped()) this.#ship('shipped');
 
-    const isMeasured = this.draw.canary.backgroundHook ?? this.draw.canary.steps?.some(({ hook }) => hook);
+    const isMeasured = this.draw.check !== 'none';
     const fails = quality === 'unready' || (isMeasured && (quality === 'bad' || quality === 'silent'));
-    const isEverywhere = this.#hasAllPods && this.#nodes.active.length >= this.draw.replicas;
+    const isEverywhere = this.#hasAllPods && this.#replicas.length >= this.draw.replicas;
     this.#demand(!fails || !isEverywhere || this.#waved.has(this.#template), `a ${quality} version reaches all pods`);
 
     const isBlamed = state.crash ?? state.background?.failure ?? state.hook?.status === 'failed';
@@ -205,12 +250,15 @@ export class Run {
     if (isBlamed || isAborted) this.seen.add(`stops ${quality}`);
     const isAbortedByCheck = isAborted && !state.aborted?.because?.includes('progressDeadlineSeconds');
     this.#demand(quality !== 'good' || !(isBlamed || isAbortedByCheck), 'a good version is blamed');
+    const waitsForScaleOut = this.#nodes.pods.size === 0 && this.#nodes.nowMs > (this.#emptySinceMs ?? Infinity) + 2000;
+    this.#demand(!(waitsForScaleOut && isNewlyAborted && isAborted), 'a wait for a scale-out is aborted');
     this.#demand(!this.#isRollback || !isAborted, 'a rollback is aborted automatically');
   }
 
   /** The rollout has just allowed all pods. */
   #judgePass({ background }: RolloutState): void {
     if (this.#waved.has(this.#template)) return;
+    this.#demand(this.#hasRun, 'a canary passes without a pod');
     this.#demand(!this.#hasCrashed, 'a canary passes although it has crashed');
     const { latest } = this.#workload.rollouts;
     this.#demand(background === undefined || latest === 'Successful', `a canary passes with the measurement ${latest}`);
@@ -219,6 +267,7 @@ export class Run {
   /** Once the faults end, a good version needs nothing but `resume`. */
   #converge(): void {
     this.#nodes.closed.clear();
+    this.#scale(this.draw.replicas);
     this.#apply({ number: this.#nodes.versions.size + 1, quality: 'good', afterSeconds: 0 });
     for (let second = 0; second < 600 && !this.#rollout?.state.closed; second += 1) {
       if (this.#rollout?.state.pause?.endsAtMs === undefined) this.#send('resume');

@@ -4,6 +4,7 @@ import { KINDS } from './draw.ts';
 import { Run } from './run.ts';
 
 const CASES = ['shipped', 'shipped with an unready pod', 'rollback', 'revert', 'comes again'].concat(
+  ['scale', 'applied at zero', 'edit', 'lose rollout', 'lose workflows', 'restart'],
   ['bad', 'late', 'crashing', 'silent', 'unready'].map((quality) => `stops ${quality}`),
 );
 
@@ -14,10 +15,10 @@ test('a failing version does not pass, a good one is not blamed, and nothing aut
     const { violations, log, draw, ...run } = new Run(seed).play();
     const lines = log.slice(0, log.findIndex((line) => line.includes('VIOLATION')) + 1).slice(-16);
     if (violations.size > 0) failures.push([describeSeed(seed), JSON.stringify(draw), ...lines].join('\n'));
-    for (const each of run.seen) seen.add(`${draw.kind} ${each}`);
+    for (const each of run.seen) seen.add(`${draw.matchSeconds ? 'fleet' : draw.kind} ${each}`);
   }
   expect(failures.slice(0, 3), `${failures.length} seeds fail`).toEqual([]);
   if (HAS_CHOSEN_SEEDS || !IS_FULL) return;
   const all = KINDS.flatMap((kind) => CASES.map((each) => `${kind} ${each}`));
-  expect(all.filter((each) => !seen.has(each))).toEqual([]);
+  expect([...all, 'fleet stops flaky'].filter((each) => !seen.has(each))).toEqual([]);
 });
