@@ -133,7 +133,7 @@ export class RolloutClient {
     if (isCompleted(record)) return undefined;
     // Without steps there is nothing that a restart could skip, so the rollout continues without a `resume`.
     const isPlain = view.stepCount === 0 && view.phase !== 'Aborted' && !record.last.allowance.paused;
-    const resumeAt = { ...resumePointOf(view), paused: !isPlain };
+    const resumeAt = { ...resumePointOf(view), ...(isPlain && { paused: false }) };
     const { isOver, isNew } = await this.#start(deployment, record, {
       number,
       spec,

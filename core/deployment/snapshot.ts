@@ -148,7 +148,8 @@ function readRevisions(input: DeploymentInput): Revisions {
   const oldSets = sets.filter((set) => set !== newSet);
   const settings = typeof input.settings === 'object' ? input.settings : undefined;
   const isMember = hasReleaseLabel(deployment);
-  const all = { input, deployment, settings, sets, newSet, oldSets, usesLabels, isMember };
+  const hasSteps = Boolean(settings?.steps?.length);
+  const all = { input, deployment, settings, sets, newSet, oldSets, usesLabels, isMember, hasSteps };
   return { ...all, ...findProblem(input, all) };
 }
 

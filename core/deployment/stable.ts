@@ -17,6 +17,8 @@ export interface ReplicaSets {
   usesLabels: boolean;
   /** A member of a Release keeps its stable revision at zero replicas too, or a scale-out would precede its stage. */
   isMember: boolean;
+  /** So does a Deployment with steps. */
+  hasSteps: boolean;
 }
 
 /** Returns the record of a new rollout, if the template needs one. */
@@ -28,7 +30,7 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   // A first revision that never served is nothing to keep or to return to. A member's next one waits all the same.
   const isFirst = previous ? previous.from === previous.to && !previous.rolledBack : usesLabels && held === undefined;
   const hasNeverServed = isFirst && !all.isMember && sumOf(sets, availableOf) === 0;
-  const idle = all.isMember ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
+  const idle = all.isMember || all.hasSteps ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
   const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets) ?? idle;
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
   const record = { from, to, rolledBack: from === to && (previous?.from ?? held?.metadata.name) === to, spec: '' };

@@ -129,7 +129,8 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
   const hook = pausedBy === 'PausedByStepBasedHook' ? { hookRun, hookAttempt } : {};
   return {
     stepIndex,
-    paused: true,
+    // A rollback has no step to repeat, and during a pause new pods would get the revision that it leaves.
+    paused: skipReason !== 'rollback' || pause !== undefined,
     aborted: phase === 'Aborted',
     pausedBy,
     ...(view?.hasPauseCommand && { hasPauseCommand: true }),
