@@ -3,11 +3,14 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { findCondition } from '../../core/util/conditions.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { findPorts } from '../../tools/devstack/ports.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { respondsOk } from '../../tools/devstack/servers.ts';
 import { eventually } from '../support/eventually.ts';
 import {
+  buildMeteredFleet,
   buildMeteredGame,
   buildScrapeConfig,
   findLastHookRun,
@@ -33,6 +36,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     const scrapeConfigs = [
       buildScrapeConfig(GUIDE_MONITOR.spec.selector.matchLabels.app, discovery),
       { ...buildScrapeConfig('labeled', discovery, [podLabels]), scrape_interval: '3s' },
+      // As the guide says, three times in the shortest match.
+      { ...buildScrapeConfig('match', discovery), scrape_interval: '5s' },
     ];
     const configPath = join(dir, 'pod-prometheus.yaml');
     writeFileSync(configPath, stringify({ scrape_configs: scrapeConfigs }));
@@ -53,10 +58,14 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     (await fetch(`${address}/api/v1/query?query=${encodeURIComponent(query)}`)).text();
 
   /** The hook is the guide's, with this Prometheus's address. */
-  async function start(name: string, tag: string, { query = '', args = [] as object[] } = {}) {
+  async function applyHook(name: string, query = '') {
     const template = structuredClone(GUIDE_TEMPLATE);
     Object.assign(template.spec.metrics[0]!.provider.prometheus!, { address }, query && { query });
     await cluster.apply({ ...template, metadata: { name } });
+  }
+
+  async function start(name: string, tag: string, { query = '', args = [] as object[] } = {}) {
+    await applyHook(name, query);
     await cluster.apply(buildMeteredGame(name, tag, { templateName: name, args }));
     const target = `gamedeployment/${name}`;
     await cluster.waitFor(target, 'Ready');
@@ -117,6 +126,36 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     await lobby.runs('bad');
     await cluster.waitFor(lobby.target, 'Ready');
     await lobby.passes('fix');
+  });
+
+  test.concurrent("stops a fleet's version that fails half its matches, and passes its fix", async () => {
+    const target = 'gamedeployment/match';
+    await applyHook('match');
+    await cluster.apply(buildMeteredFleet('match', 'good'));
+    await cluster.waitFor(target, 'Ready');
+    let [matches, nextAtMs] = [0, 0];
+    /** Allocates a match every five seconds, until the rollout to the image has ended. */
+    async function play(image: string) {
+      await cluster.setImage(target, meteredImage(image));
+      const { generation } = (await cluster.get(target)).metadata;
+      for (;;) {
+        const { status }: GameDeployment = await eventually('the next match is due', () => cluster.get(target), {
+          until: ({ status }) => Date.now() >= nextAtMs && status.observedGeneration === generation,
+        });
+        const { reason = '' } = findCondition(status?.conditions, 'Progressing') ?? {};
+        const [result] = (await findLastHookRun(cluster, 'match'))?.status?.metricResults ?? [];
+        if (['RolloutAborted', 'RolloutCompleted'].includes(reason)) return { reason, result };
+        const id = `--id=${matches % 2 === 0 ? 'swamp' : 'plains'}-${matches}`;
+        await eventually('a server is claimed', () => cluster.holdfast('claim', target, id));
+        [matches, nextAtMs] = [matches + 1, Date.now() + 5_000];
+        expect(matches, `the rollout to ${image} does not end`).toBeLessThan(200);
+      }
+    }
+
+    expect(await play('bad')).toMatchObject({ reason: 'RolloutAborted', result: { failed: 3, error: 0 } });
+    const { reason, result } = await play('fix');
+    expect({ reason, ...result }).toMatchObject({ reason: 'RolloutCompleted', failed: 0, inconclusive: 0, error: 0 });
+    expect(result?.successful).toBeGreaterThan(2);
   });
 
   test.concurrent('stops a version that Prometheus does not scrape', async () => {

@@ -1,6 +1,7 @@
 /** A game that counts its requests, and the canary guide's way for Prometheus to judge it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { CLAIM_LABEL } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { BUSYBOX_IMAGE } from '../../tools/devstack/real-nodes/node-config.ts';
@@ -25,6 +26,17 @@ while [ $left != 0 ]; do
   echo "requests_total{code=\\"200\\"} $(expr $seconds \\* \\( 100 - $ERRORS \\))" > next
   [ $ERRORS = 0 ] || echo "requests_total{code=\\"500\\"} $(expr $seconds \\* $ERRORS)" >> next
   mv next metrics.txt; sleep 1
+done`;
+
+/**
+ * Serves one match, which begins when it finds its claim. Every second match is on a map that `bad` cannot load: it gets only
+ * errors, and the game exits with 0 after 15 s. Others last 25 s.
+ */
+const MATCH = `cd /dev/shm; trap exit TERM; echo 'requests_total{code="200"} 0' > metrics.txt; httpd -p 8080
+until [ -s /match/claim ]; do sleep 1; done
+code=200; length=25; grep -q swamp /match/claim && [ $TAG = bad ] && code=500 length=15
+for seconds in $(seq $length); do
+  echo "requests_total{code=\\"$code\\"} $(expr $seconds \\* 10)" > next; mv next metrics.txt; sleep 1
 done`;
 
 export const meteredImage = (tag: string): string => `example/lobby:${tag}`;
@@ -54,6 +66,32 @@ export function buildMeteredGame(name: string, tag: string, hook: { templateName
       selector: { matchLabels: { app: name } },
       updateStrategy: { type: 'InplaceUpdate', canary },
       template: { metadata: { labels: { app: name } }, spec: { containers } },
+    },
+  };
+}
+
+/** Half of the matches go to the canary, and the hook aborts the rollout if they fail. */
+export function buildMeteredFleet(name: string, tag: string): object {
+  const ports = [{ name: 'metrics', containerPort: 8080 }];
+  const volumeMounts = [{ name: 'match', mountPath: '/match' }];
+  const containers = [{ name: 'game', image: meteredImage(tag), command: ['sh', '-c', MATCH], ports, volumeMounts }];
+  const items = [{ path: 'claim', fieldRef: { fieldPath: `metadata.labels['${CLAIM_LABEL}']` } }];
+  const spec = { restartPolicy: 'Never', containers, volumes: [{ name: 'match', downwardAPI: { items } }] };
+  const canary = {
+    steps: [{ canaryReplicas: '50%' }, { pause: { duration: 180 } }],
+    backgroundHook: { templateName: name, onFailure: 'abort' },
+    progressDeadlineAbort: true,
+  };
+  return {
+    apiVersion: GUIDE_TEMPLATE.apiVersion,
+    kind: 'GameDeployment',
+    metadata: { name },
+    spec: {
+      replicas: 3,
+      fleet: { maxPods: 30 },
+      selector: { matchLabels: { app: name } },
+      updateStrategy: { canary },
+      template: { metadata: { labels: { app: name } }, spec },
     },
   };
 }
