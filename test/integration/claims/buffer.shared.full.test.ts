@@ -15,6 +15,26 @@ beforeAll(async () => {
 afterAll(() => fixture?.close());
 
 describe.concurrent('the buffer', () => {
+  it('keeps the stable revision and its room while it is empty, and runs the steps once it is not', async () => {
+    const canary = { steps: [{ canaryReplicas: '25%' }, { pause: {} }], progressDeadlineAbort: true };
+    const spec = { replicas: 3, fleet: { maxPods: 30, claimsPerPod: 8 }, updateStrategy: { canary } };
+    await using fleet = await openFleet(fixture, spec);
+    const { ns } = fleet;
+    const claim = async (id: string) =>
+      JSON.parse((await fixture.holdfast(['claim', 'gd/match', '-n', ns.name, `--id=${id}`, '--output=json'])).stdout).pod;
+    await fleet.untilFree({ 'game:1': 3 });
+    const server = await claim('first');
+    await ns.patch('match', { spec: { replicas: 0 } });
+    await fleet.untilFree({});
+    await ns.setImage('match', 'game:2');
+    await ns.untilReason('match', 'Paused', 'ScaledToZero');
+    expect(await claim('second')).toBe(server);
+
+    await ns.patch('match', { spec: { replicas: 4 } });
+    await ns.untilReason('match', 'Paused', 'PausedByCanaryPauseStep');
+    await fleet.untilFree({ 'game:1': 3, 'game:2': 1 });
+  });
+
   // With no pod left, the rollback needs no rollout.
   it.each(variants([0, 1]))(
     'does not wait for the failures of the revision that a rollback replaces (%i matches)',

@@ -91,12 +91,10 @@ export const scaling: WorkloadScenarios = {
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
     await ns.untilPods({});
     await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...steps }));
-    const hasReason = (reason: string) =>
-      ns.kubectl('wait', 'gd/lobby', `--for=jsonpath={.status.conditions[?(@.type=="Paused")].reason}=${reason}`);
-    await hasReason('ScaledToZero');
+    await ns.untilReason('lobby', 'Paused', 'ScaledToZero');
     await ns.untilReady('lobby');
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await hasReason('PausedByCanaryPauseStep');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
     await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
   },
 };

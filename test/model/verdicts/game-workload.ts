@@ -102,6 +102,7 @@ export class ModelGameWorkload {
       const { number } = this.rollouts.current!.state;
       state.stableRevision = choice.fromRevision;
       state.rollout = { number, ...choice, isOpen: true, sequence: 0, allowance: null, view: null };
+      this.#resetSent();
       return;
     }
     const signals = collectRolloutSignals(state, basis, { ...plan, ...plan.resolved, asOfMs: input.nowMs });
@@ -114,9 +115,13 @@ export class ModelGameWorkload {
     for (const move of plan.moves) this.#write(move);
   }
 
-  /** The workload sends its signals again to the run that replaces a lost one. */
   loseRollout(): void {
     this.rollouts.restore();
+    this.#resetSent();
+  }
+
+  /** The workload sends its signals again to each new run. */
+  #resetSent(): void {
     Object.assign(this.#state.sent, { reached: '', blocked: '' });
   }
 

@@ -65,7 +65,7 @@ export class Rollouts {
   /** Replaces a workflow run that was lost. Its HookRuns go on. */
   restore(resumeAt = resumePointOf(this.current!.state.view), start: Partial<Start> = {}): void {
     const { steps, fromRevision, toRevision, rolledBack, safeguards, number, clock } = this.current!.state;
-    const settings = { steps, safeguards, progressDeadlineSeconds: clock.limitMs! / 1000 };
+    const settings = { steps, safeguards, progressDeadlineSeconds: clock.limitMs && clock.limitMs / 1000 };
     this.#run({ ...settings, fromRevision, toRevision, rolledBack, ...start, number, resumeAt });
   }
 

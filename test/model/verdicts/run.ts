@@ -68,7 +68,7 @@ export class Run {
   play(): this {
     for (let second = 0; second < SECONDS; second += 1) {
       if (this.#random.chance(0.08)) this.#act();
-      else if (this.#random.chance(this.#emptySinceMs ? 0.04 : 0.02)) this.#disturb();
+      else if (this.#random.chance(this.#emptySinceMs ? 0.08 : 0.025)) this.#disturb();
       this.#tick();
     }
     this.#converge();
@@ -235,7 +235,10 @@ export class Run {
     const isNewlyCompleted = state.closed?.outcome === 'Completed' && this.#attempt?.closed === undefined;
     this.#attempt = state;
     const { quality } = this.#template;
-    const isInSteps = currentStep(state) !== undefined && state.allowance.partition !== '0%' && !state.aborted;
+    const { partition, paused } = state.allowance;
+    // An edit can delete the current step, whose check or failure then still keeps the pods as they are.
+    const isKept = this.#wasInSteps && (state.beforeEdit !== undefined || paused);
+    const isInSteps = (isKept || (currentStep(state) !== undefined && partition !== '0%')) && !state.aborted;
     if (this.#wasInSteps && !isInSteps && !state.aborted) this.#judgePass(state);
     this.#wasInSteps = isInSteps;
     if (isNewlyCompleted && this.#hasShipped()) this.#ship('shipped');
