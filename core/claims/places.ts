@@ -71,7 +71,7 @@ export const mustEmpty = (pod: Pod, workload: GameDeployment, node: Node): boole
 
 /** At an empty buffer no successor comes, so the servers of an earlier stable revision keep their room. They go last. */
 export const isLastResort = (pod: Pod, workload: GameDeployment): boolean =>
-  workload.spec.replicas === 0 && !isAbandoned(pod, workload);
+  countDesired(workload) === 0 && !isAbandoned(pod, workload);
 
 export function mayStayOpen(pod: Pod, workload: GameDeployment, node: Node | undefined, nowMs: number): boolean {
   if (node === undefined || !isNodeReady(node) || findLeavingTaints(node).length > 0 || awaitsPing(pod)) return false;

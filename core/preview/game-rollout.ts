@@ -39,7 +39,8 @@ function readWorkflowState(live: GameWorkload | undefined, input: Input): Worklo
   }
   // The status does not say whether pods that are gone were ever ready.
   const hadPods = pods.length === 0 && live?.status?.createdInFull === true;
-  const hasServed = hadPods || pods.some(isReady) || controllerRevisions.some((each) => readSummary(each) !== undefined);
+  const hasServed =
+    hadPods || pods.some(isReady) || controllerRevisions.some((each) => readSummary(each) !== undefined);
   return hasServed ? state : { ...state, hasNeverServed: true };
 }
 

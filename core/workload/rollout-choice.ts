@@ -1,6 +1,7 @@
 /** Decides whether a template change starts a rollout, and between which revisions. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { countDesired } from '../kinds.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import type { Counts } from '../rollout/messages.ts';
@@ -43,7 +44,7 @@ export function isFirstCreation(creation: Creation): boolean {
   if (isEdited && hasReleaseLabel(workload)) return hasNeverServed === true && isStableRejected(workload);
   const hasServed = hasNeverServed !== true || pods.some(isReady);
   if (isEdited && hasServed && stepsOf(workload.spec).length > 0) return false;
-  return workload.spec.replicas === 0 || pods.every(isTerminal) || (isEdited && !hasServed);
+  return countDesired(workload) === 0 || pods.every(isTerminal) || (isEdited && !hasServed);
 }
 
 /** No pod can be created from such a first template, so the workload's creation is still ahead. */

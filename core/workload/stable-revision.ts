@@ -1,6 +1,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
+import { countDesired } from '../kinds.ts';
 import { isHeldPod } from '../pods/held-ordinals.ts';
 import { isPatchPending } from '../pods/in-place/state.ts';
 import type { Revision } from '../pods/new-pod.ts';
@@ -81,7 +82,7 @@ export function recoverStable(
   const isRecorded = (name: string) => revisions.some((revision) => revision.name === name);
   const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
-  const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
+  const hasPods = countDesired(workload) !== 0 && podRevisions.size > 0;
   // The next pod must not get the template before its steps, or before the stage of its Release.
   const isGated = stepsOf(spec).length > 0 || hasReleaseLabel({ metadata });
   const isKept = hasPods || isGated || isRolloutStopped(status, updateRevision);

@@ -101,7 +101,7 @@ export function getScaleOutBlockers({ input, target, stable, limits, outsideBuff
   const isEmpty = limits.replicas === 0 && input.workload.spec.replicas === 0;
   if (!isEmpty || !input.hasStepsAhead || input.hasNeverServed || target === stable) return [];
   if (outsideBuffer.some(({ pod, revision }) => revision === target && isClaimed(pod))) return [];
-  return [{ reason: 'ScaledToZero', message: 'The canary needs pods, and continues when spec.replicas is raised.' }];
+  return [{ reason: 'ScaledToZero', message: 'The canary needs pods, and continues at the next scale-out.' }];
 }
 
 /** Reports a timed pause whose last canary pod is gone and is not being replaced, as after a scale-in. */

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
 import { aClaimedPod } from '../../../test/support/fixtures/claims.ts';
 import { aWorkload, planInput } from '../../../test/support/fixtures/pods.ts';
-import { computeStatus } from '../status/status.ts';
 import { judgeGameWorkload } from '../status/outcome.ts';
+import { computeStatus } from '../status/status.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
 import { planGameStatefulSet } from './game-stateful-set/planner.ts';
 import type { Plan } from './types.ts';
@@ -17,11 +17,19 @@ const outcomeOf = ({ reached, blockers }: Plan) => (reached ? 'reached' : blocke
 
 it.each<[string, Parameters<typeof planInput>[0], string]>([
   ['waits', {}, 'ScaledToZero'],
-  ['waits beside the matches of the stable revision', { spec: FLEET, pods: [aClaimedPod('r1').build()] }, 'ScaledToZero'],
+  [
+    'waits beside the matches of the stable revision',
+    { spec: FLEET, pods: [aClaimedPod('r1').build()] },
+    'ScaledToZero',
+  ],
   ['passes with a match of its own', { spec: FLEET, pods: [aClaimedPod('r2').build()] }, 'reached'],
   ['repeats a timed pause', { allowance: { ...allowance, paused: true, isTimed: true } }, 'CanaryLost,ScaledToZero'],
   ['does not delay a workload that never served', { hasNeverServed: true }, 'reached'],
-  ['does not delay a promotion', { allowance: { revision: 'r2', partition: 0, paused: false }, hasStepsAhead: undefined }, 'reached'],
+  [
+    'does not delay a promotion',
+    { allowance: { revision: 'r2', partition: 0, paused: false }, hasStepsAhead: undefined },
+    'reached',
+  ],
 ])('%s', (_title, changes, expected) => {
   expect(outcomeOf(planGameDeployment(inputOf(changes)))).toBe(expected);
 });
@@ -34,7 +42,13 @@ it('does not blame the ordinals that it names', () => {
 
 it('leaves the workload Ready, but not completed', () => {
   const input = inputOf({});
-  const status = computeStatus({ planInput: input, plan: planGameDeployment(input), view: null, moving: false, consumedResume: [] });
+  const status = computeStatus({
+    planInput: input,
+    plan: planGameDeployment(input),
+    view: null,
+    moving: false,
+    consumedResume: [],
+  });
   expect(status.conditions).toContainEqual(expect.objectContaining({ type: 'Ready', status: 'True' }));
   expect(judgeGameWorkload({ ...input.workload, status })).toMatchObject({ state: 'paused', reason: 'ScaledToZero' });
 });

@@ -21,7 +21,8 @@ describe.concurrent('the buffer', () => {
     await using fleet = await openFleet(fixture, spec);
     const { ns } = fleet;
     const claim = async (id: string) =>
-      JSON.parse((await fixture.holdfast(['claim', 'gd/match', '-n', ns.name, `--id=${id}`, '--output=json'])).stdout).pod;
+      JSON.parse((await fixture.holdfast(['claim', 'gd/match', '-n', ns.name, `--id=${id}`, '--output=json'])).stdout)
+        .pod;
     await fleet.untilFree({ 'game:1': 3 });
     const server = await claim('first');
     await ns.patch('match', { spec: { replicas: 0 } });

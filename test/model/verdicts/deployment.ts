@@ -1,8 +1,8 @@
 /** A Deployment, with the product's planner and a ReplicaSet controller. */
 import { conditionsOf } from '../../../core/deployment/conditions.ts';
 import { applyAllowance, type RolloutRecord, readRecord, withRecord } from '../../../core/deployment/rollout-record.ts';
-import { isReady } from '../../../core/pods/predicates.ts';
 import { specKeyOf } from '../../../core/deployment/rollout-spec.ts';
+import { isReady } from '../../../core/pods/predicates.ts';
 import { CANARY_ANNOTATION } from '../../../crds/api.ts';
 import type { Canary } from '../../../crds/canary.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';

@@ -4,8 +4,6 @@ import { planByKind } from '../../../activities/workload/kinds.ts';
 import type { ObservedState } from '../../../activities/workload/plan-input.ts';
 import { recoverRollout } from '../../../activities/workload/recover-rollout.ts';
 import { planOffer } from '../../../core/claims/offer.ts';
-import type { Canary } from '../../../crds/canary.ts';
-import type { Node } from '../../../crds/kubernetes.ts';
 import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
 import { getReadinessGateState, revisionOf } from '../../../core/pods/predicates.ts';
 import { deadlineSecondsOf } from '../../../core/rollout/progress-deadline.ts';
@@ -13,14 +11,22 @@ import { toSafeguards } from '../../../core/rollout/safeguards.ts';
 import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import { READINESS_GATE } from '../../../core/well-known-keys.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
-import { canSkipRollout, chooseRollout, findPassedRevision, isFirstCreation, markRevisionStable } from '../../../core/workload/rollout-choice.ts';
+import {
+  canSkipRollout,
+  chooseRollout,
+  findPassedRevision,
+  isFirstCreation,
+  markRevisionStable,
+} from '../../../core/workload/rollout-choice.ts';
 import { collectRolloutSignals, currentBasis } from '../../../core/workload/rollout-notifications.ts';
 import { findWorkloadSkipReason } from '../../../core/workload/skip-steps.ts';
 import { advanceStable, recoverStable } from '../../../core/workload/stable-revision.ts';
 import { allowanceInForce, hasStepsAhead, newWorkloadState } from '../../../core/workload/state.ts';
 import { recordAllowance } from '../../../core/workload/state-updates.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
+import type { Canary } from '../../../crds/canary.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Node } from '../../../crds/kubernetes.ts';
 import { aWorkload, planInput, revision } from '../../support/fixtures/pods.ts';
 import { conditionAt, withCondition } from '../api-server.ts';
 import { applyPatch } from '../writes.ts';

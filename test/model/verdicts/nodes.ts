@@ -1,7 +1,14 @@
 /** The pods, the kubelets that run their processes, and the samples that a Prometheus has scraped from them. */
 import { buildClaimPatch } from '../../../core/claims/claim.ts';
 import { PodHistory } from '../../../core/pods/history.ts';
-import { conditionOf, hasReadinessGate, isActive, isReady, isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
+import {
+  conditionOf,
+  hasReadinessGate,
+  isActive,
+  isReady,
+  isTerminal,
+  isTerminating,
+} from '../../../core/pods/predicates.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import { READINESS_GATE } from '../../../core/well-known-keys.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';

@@ -1,7 +1,7 @@
 /** One seeded history of releases, reverts, commands, edits, matches and faults, and the promises that it must keep. */
 import { isClaimed, isFree } from '../../../core/claims/claim.ts';
-import { PodHistory } from '../../../core/pods/history.ts';
 import { findCrash } from '../../../core/pods/crash.ts';
+import { PodHistory } from '../../../core/pods/history.ts';
 import { currentStep, type RolloutState } from '../../../core/rollout/state.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -94,7 +94,8 @@ export class Run {
     this.#judge();
     this.#workload.tick();
     this.#judge();
-    const isUnchecked = !this.#shipped.includes(this.#template) && (this.#rollout?.state.number ?? 0) <= this.#outdatedNumber;
+    const isUnchecked =
+      !this.#shipped.includes(this.#template) && (this.#rollout?.state.number ?? 0) <= this.#outdatedNumber;
     this.#demand(!isUnchecked || this.#countPods(this.#template) === 0, 'a version gets a pod without a rollout');
     for (const [version, count] of this.#left) {
       this.#demand(this.#countPods(version) <= count, 'a rollback is undone');
@@ -121,7 +122,8 @@ export class Run {
     const { matchSeconds } = this.draw;
     if (matchSeconds === undefined) return;
     const share = 1 / Math.max(2, matchSeconds / 2);
-    for (const pod of this.#nodes.active) if (isFree(pod) && this.#random.chance(share)) this.#nodes.claim(pod, matchSeconds);
+    for (const pod of this.#nodes.active)
+      if (isFree(pod) && this.#random.chance(share)) this.#nodes.claim(pod, matchSeconds);
   }
 
   #disturb(): void {
@@ -217,7 +219,8 @@ export class Run {
 
   #hasShipped(): boolean {
     const { state } = this.#rollout ?? {};
-    if (state === undefined || this.#template === this.#shipped.at(-1) || !(this.#hasAllPods || state.closed)) return false;
+    if (state === undefined || this.#template === this.#shipped.at(-1) || !(this.#hasAllPods || state.closed))
+      return false;
     return currentStep(state) === undefined && !state.aborted && !state.background?.failure;
   }
 
@@ -229,7 +232,8 @@ export class Run {
   #judge(): void {
     const { state } = this.#rollout ?? {};
     if (state === undefined || state.number <= this.#outdatedNumber) return;
-    if (state.number !== this.#attempt?.number) [this.#hasCrashed, this.#wasInSteps, this.#hasRun] = [false, false, false];
+    if (state.number !== this.#attempt?.number)
+      [this.#hasCrashed, this.#wasInSteps, this.#hasRun] = [false, false, false];
     this.#hasRun ||= this.#countPods(this.#template) > 0;
     const isNewlyAborted = state.aborted && !this.#attempt?.aborted;
     const isNewlyCompleted = state.closed?.outcome === 'Completed' && this.#attempt?.closed === undefined;

@@ -2,8 +2,8 @@
 import { stepsOf } from '../../../rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../../rollout/target.ts';
 import { truncateList } from '../../../util/truncate.ts';
-import { sizesCanary } from '../limits.ts';
 import { getScaleOutBlockers } from '../blockers.ts';
+import { sizesCanary } from '../limits.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker } from '../types.ts';
 import type { Slot } from './slots.ts';
@@ -53,7 +53,8 @@ const MAX_LISTED = 5;
 export function findMissingCanary(snapshot: PlanSnapshot, slots: readonly Slot[]): Blocker | undefined {
   const { input, target, stable } = snapshot;
   const { allowance, workload } = input;
-  if (allowance === null || allowance.partition === 'spec' || getScaleOutBlockers(snapshot).length > 0) return undefined;
+  if (allowance === null || allowance.partition === 'spec' || getScaleOutBlockers(snapshot).length > 0)
+    return undefined;
   const existing = new Set(slots.map(({ ordinal }) => ordinal));
   const unknown = allowance.ordinals?.filter((ordinal) => !existing.has(ordinal)) ?? [];
   if (unknown.length > 0) {
