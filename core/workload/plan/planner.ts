@@ -95,21 +95,13 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
 ): Plan {
   const { input, blockers: specErrors } = checkHostPorts(observed);
   const snapshot = kind.buildSnapshot(input);
-  const { hold } = snapshot;
   const decision = keepWorlds(snapshot, decide(kind, snapshot));
   const saves = addPlannedStops(snapshot, decision.moves);
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
   const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
-  const scaleOut = getScaleOutBlockers(snapshot);
-  const reached =
-    scaleOut.length === 0 &&
-    !snapshot.prewarm.isHolding &&
-    hold.forSave === undefined &&
-    !mayBeSuperseded(input, snapshot.target) &&
-    !decision.moves.some(isAdoption) &&
-    kind.isAllowanceReached(snapshot, decision.moves);
+  const reached = isReached(kind, snapshot, decision.moves);
   const { trouble, recheckAtMs = 0 } = findTrouble(snapshot, decision.blockers, reached);
   const { failures = snapshot.startFailures, blockers: waits = [], deadlinesMs = [] } = decision.replacements ?? {};
   const failingNodes = reportFailingNodes(snapshot);
@@ -138,7 +130,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...(waits.length > 0 ? waits : unavailable),
       ...getUnconfirmedUpdateBlockers(snapshot),
       ...onDelete,
-      ...scaleOut,
+      ...getScaleOutBlockers(snapshot),
       ...failingNodes.blockers,
     ]),
     inTransition:
@@ -160,6 +152,18 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   };
   return nameSlowStop(snapshot, kind.finish?.(snapshot, plan) ?? plan);
 }
+
+const isReached = <W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  snapshot: S,
+  moves: Move[],
+): boolean =>
+  getScaleOutBlockers(snapshot).length === 0 &&
+  !snapshot.prewarm.isHolding &&
+  snapshot.hold.forSave === undefined &&
+  !mayBeSuperseded(snapshot.input, snapshot.target) &&
+  !moves.some(isAdoption) &&
+  kind.isAllowanceReached(snapshot, moves);
 
 /** In outage mode, the revisions are still changed after the plan. */
 function keepWorlds(snapshot: PlanSnapshot, decision: Decision): Decision {
