@@ -72,6 +72,8 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     this.#disruptionsLeft = scenario.isUndisturbed ? 0 : 1;
     this.recordSpec();
     this.#addReadyPods(scenario.pods ?? this.spec.replicas ?? 1);
+    // The first observation of a new workload records this.
+    if (scenario.pods === 0 && this.spec.replicas === 0) this.workflows.state.hasNeverServed = true;
   }
 
   get api(): ModelApi {
