@@ -14,6 +14,7 @@ import {
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
+import { withoutUndefined } from '../../core/util/plain-json.ts';
 import { findOlderSide } from '../../core/workload/behind.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
@@ -260,8 +261,7 @@ function buildObservedState(
     ...(context.createdInFull === true ? { createdInFull: true as const } : {}),
     ...(context.hasNeverServed === true ? { hasNeverServed: true as const } : {}),
     ...(ports.isClaimPolicyMissing?.() ? { isClaimPolicyMissing: true as const } : {}),
-    ...(context.isAbortAutomatic && { isAbortAutomatic: true }),
-    ...(context.hasStepsAhead && { hasStepsAhead: true }),
+    ...withoutUndefined({ isAbortAutomatic: context.isAbortAutomatic, hasStepsAhead: context.hasStepsAhead }),
     ...(context.isOutage === true ? { isOutage: true as const } : {}),
     ...nonDefaultNamespace(ports.temporalNamespace),
     // A terminating revision is treated as invalid, so that no pod moves to it.
