@@ -2,6 +2,9 @@
 
 /** The readiness gate on the pods of a game workload. Only Holdfast sets its condition. */
 export const READINESS_GATE = 'InPlaceUpdateReady';
+/** The readiness gate that waits for a game's first answer to `spec.players`. */
+export const ANSWER_GATE = 'holdfast.dev/game-answered';
+export const OWN_GATES: readonly unknown[] = [READINESS_GATE, ANSWER_GATE];
 /** The reason while an in-place update holds the readiness gate False. The message is the target revision. */
 export const GATE_CLOSED_REASON = 'StartInPlaceUpdate';
 /** The gate's reason if it was closed after the image patch, because the old container was still Ready. */

@@ -67,8 +67,8 @@ export const disableReadinessGate = z
   .boolean()
   .optional()
   .describe(
-    'If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of ' +
-      'service before an in-place update. Defaults to false. A GameDeployment also omits the gate under ' +
+    'If true, pods are created without readiness gates, so they are not taken out of service before an in-place ' +
+      'update, or until they answer `players`. Defaults to false. A GameDeployment also omits `InPlaceUpdateReady` under ' +
       '`RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first ' +
       'in-place image update recreates those pods.',
   );

@@ -30,6 +30,7 @@ export const TASKS = {
     writes:
       "a pod's player label and `safe-to-evict`, and on a ControllerRevision the query that its game has answered",
   },
+  'answer-gates': { runsOn: 'leader', file: 'players/answer-gates.ts', writes: 'the readiness gate of `spec.players`' },
   'player-counts': { runsOn: 'leader', file: 'players/publish.ts', writes: "a namespace's Lease `holdfast-players`" },
   'player-guards': {
     runsOn: 'leader',

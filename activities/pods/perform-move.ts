@@ -2,6 +2,7 @@
 
 import { getsOwnCopies } from '../../core/config-maps/copies.ts';
 import { isGameStatefulSet } from '../../core/kinds.ts';
+import { withAnswerGate } from '../../core/players/answer-gate.ts';
 import type { NamespaceRules } from '../../core/pods/added-containers.ts';
 import { findSdkProblem } from '../../core/pods/agones-sdk-problems.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
@@ -107,7 +108,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     );
     const loaded = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports, rules);
     const pod = injectSdk(loaded, workload, context.ports.agonesSdk, rules);
-    return withWorldLock(withStartingGame(pod, workload), workload);
+    return withWorldLock(withStartingGame(withAnswerGate(pod, workload), workload), workload);
   };
   const outcome = getsOwnCopies(workload, revision.template)
     ? await createWithOwnCopies(context, build, revision.template, workload)

@@ -8,8 +8,9 @@ import type { Condition, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
-import { AGONES_SDK_ANNOTATION } from '../well-known-keys.ts';
+import { AGONES_SDK_ANNOTATION, ANSWER_GATE } from '../well-known-keys.ts';
 import { chosenContainerOf, defaultContainerOf, ownContainersOf } from './own-containers.ts';
+import { playerStateOf, playersSinceMs } from './player-state.ts';
 
 /** The game is the chosen default container and any with a host port, or else the first. */
 export function isFinishedHelper(pod: Pod, { name, state }: Pick<ContainerStatus, 'name' | 'state'>): boolean {
@@ -34,10 +35,34 @@ function isReadyWithout({ spec, status = {} }: Pod, helpers: string[]): boolean 
 
 const readRecord = ({ metadata }: Pod): string[] => metadata.annotations?.[READY_ANNOTATION]?.split(' ') ?? [];
 
-/** The pod's condition Ready, as it would be without its finished helpers. */
+/**
+ * Undefined unless only the gate of `spec.players` keeps the pod unready. Players may reach it all the same, as through a host
+ * port, so it must not pass for a pod that fails. `readyConditionOf` accounts for the missing answer.
+ */
+function readyWithoutAnswerGate(pod: Pod, ready: Condition): Condition | undefined {
+  const gates = pod.spec.readinessGates?.map(({ conditionType }) => conditionType) ?? [];
+  if (ready.reason !== 'ReadinessGatesNotReady' || !gates.includes(ANSWER_GATE)) return undefined;
+  const others = ['ContainersReady', ...gates.filter((type) => type !== ANSWER_GATE)].map((type) =>
+    findCondition(pod.status?.conditions, type, 'True'),
+  );
+  if (others.includes(undefined)) return undefined;
+  const sinceMs = Math.max(
+    playersSinceMs(pod),
+    ...others.map((each) => parseTimestampMs(each?.lastTransitionTime) || 0),
+  );
+  const lastTransitionTime = formatRfc3339(sinceMs);
+  // Once the game has answered, the pod serves only when Kubernetes says so.
+  return playerStateOf(pod) === 'starting'
+    ? { type: 'Ready', status: 'True', lastTransitionTime }
+    : { ...ready, lastTransitionTime };
+}
+
+/** The pod's condition Ready, as it would be without its finished helpers, and without the wait for its game's answer. */
 export function podReadyOf(pod: Pod): Condition | undefined {
   const ready = findCondition(pod.status?.conditions, 'Ready');
   if (ready?.status !== 'False') return ready;
+  const ungated = readyWithoutAnswerGate(pod, ready);
+  if (ungated !== undefined) return ungated;
   const [status, time] = readRecord(pod);
   if (status === 'False') return { type: 'Ready', status, lastTransitionTime: time };
   // A pod in service must not leave it between a helper's exit and the record.

@@ -29,7 +29,7 @@ import { withSortedVariables } from '../pods/variable-order.ts';
 import { isVolumeClaimOf } from '../pods/volume-claims.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { type Fields, fieldsOf, isFields, mapField, mapItems, mapObject } from '../util/plain-json.ts';
-import { READINESS_GATE } from '../well-known-keys.ts';
+import { OWN_GATES } from '../well-known-keys.ts';
 import { withoutInitVariables } from './old-formats.ts';
 
 /** Spec fields that do not come from the template: identity, placement and fields written after creation. */
@@ -88,7 +88,7 @@ function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
     mapField(
       templateFields,
       'readinessGates',
-      without('conditionType', (type) => type === READINESS_GATE),
+      without('conditionType', (type) => OWN_GATES.includes(type)),
     ),
   );
   const volumes = mapField(shared, 'volumes', without('name', isTokenVolume));

@@ -33,6 +33,7 @@ import { leaveSidecars } from '../servers/sidecars.ts';
 import { closeStoppingServers } from '../servers/stopping.ts';
 import { onLeader } from '../tasks.ts';
 import { reportWorlds } from '../workload/world-conditions.ts';
+import { keepAnswerGates } from './answer-gates.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { PlayerPoller } from './poller.ts';
 import { publishPlayers } from './publish.ts';
@@ -78,6 +79,7 @@ export function setUpPlayers(context: FeatureContext): Feature {
     onLeader('early-removal-warnings', () => reportEarlyRemovals(ports, playersOf)),
     onLeader('lost-save-warnings', () => reportLostSaves(ports)),
     onLeader('player-labels', () => poller.lead()),
+    onLeader('answer-gates', () => keepAnswerGates(ports)),
     onLeader('player-counts', () => publishPlayers(ports, countPlayers)),
     onLeader('path-checks', () => reportPaths(ports, check)),
     onLeader('world-conditions', () => reportWorlds(ports)),

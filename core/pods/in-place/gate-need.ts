@@ -9,7 +9,7 @@ import type { DisruptionBudget, Service } from '../../../crds/gateway.ts';
 import type { LabelSelector, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { getLifecycleHook } from '../../hooks/lifecycle.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
-import { READINESS_GATE, REVISION_LABEL } from '../../well-known-keys.ts';
+import { OWN_GATES, REVISION_LABEL } from '../../well-known-keys.ts';
 import { isOwnService } from '../own-service.ts';
 
 /** An object of the pod's namespace that acts on the readiness of the pods that it selects. */
@@ -105,7 +105,7 @@ export function findWhyGateCloses(restart: Restart): string | undefined {
   if (getLifecycleHook(workload, 'postinplace') !== undefined) return 'there is a post-update hook';
   if (players?.leaveServices) return 'spec.players.leaveServices is set';
   // A load balancer that routes to pods without a Service adds a gate of its own.
-  const other = pod.spec.readinessGates?.find(({ conditionType }) => conditionType !== READINESS_GATE);
+  const other = pod.spec.readinessGates?.find(({ conditionType }) => !OWN_GATES.includes(conditionType));
   if (other !== undefined) return `the pod has the readiness gate ${other.conditionType}`;
   const readers = listReaders?.();
   if (readers === undefined) return UNKNOWN_READERS;

@@ -1433,7 +1433,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 disableReadinessGate:
-                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false. A GameDeployment also omits the gate under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
+                  description: If true, pods are created without readiness gates, so they are not taken out of service before an in-place update, or until they answer `players`. Defaults to false. A GameDeployment also omits `InPlaceUpdateReady` under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
                   type: boolean
             status:
               description: Most recently observed state. Written by the controller.
@@ -3463,7 +3463,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 disableReadinessGate:
-                  description: If true, pods are created without the `InPlaceUpdateReady` readiness gate, so they are not taken out of service before an in-place update. Defaults to false. A GameDeployment also omits the gate under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
+                  description: If true, pods are created without readiness gates, so they are not taken out of service before an in-place update, or until they answer `players`. Defaults to false. A GameDeployment also omits `InPlaceUpdateReady` under `RollingUpdate` without `inPlaceUpdateStrategy` or in-place hooks. Unless this field is true, the first in-place image update recreates those pods.
                   type: boolean
                 reserveOrders:
                   description: Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.

@@ -1,6 +1,8 @@
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { playerStateOf } from '../../../core/pods/player-state.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
+import { ANSWER_GATE } from '../../../core/well-known-keys.ts';
+import { API_VERSION } from '../../../crds/api.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import { type GameNode, openGameNode } from './fixture.ts';
@@ -83,4 +85,38 @@ test('the audit has who forced a restart, why, and with how many players', async
     .poll(() => cluster.holdfast('audit', '--pod=zone-0'))
     .toMatch(/zone-0 was stopped by force with 1 player, for a restart by `.+` \(verified\): `it lags`/);
   node.serverOf(pod!).players = 0;
+});
+
+test('without a probe, a pod is Ready only once its game answers, and returns from a restart in place', async () => {
+  const labels = { app: 'bare' };
+  const containers = [
+    { name: 'game', image: 'game:1', ports: [{ name: 'query', containerPort: node.port, protocol: 'UDP' }] },
+  ];
+  const template = { metadata: { labels }, spec: { nodeName: CORDONED_NODES.players, containers } };
+  const silence = (isSilent: boolean): void => {
+    for (const server of node.servers) server.isSilent = isSilent;
+  };
+  const readStatuses = async (): Promise<unknown[]> => {
+    const [pod] = await node.podsOf('bare');
+    const conditions = ['ContainersReady', ANSWER_GATE, 'Ready'].map((type) =>
+      findCondition(pod?.status?.conditions, type),
+    );
+    return [pod?.status?.containerStatuses?.[0]?.image?.split('/').at(-1), ...conditions.map((each) => each?.status)];
+  };
+  silence(true);
+  onTestFinished(() => silence(false));
+  const players = { protocol: 'A2S', port: 'query' };
+  const spec = { selector: { matchLabels: labels }, template, updateStrategy: { type: 'InplaceUpdate' }, players };
+  await cluster.apply({ apiVersion: API_VERSION, kind: 'GameDeployment', metadata: { name: 'bare' }, spec });
+  await expect.poll(readStatuses).toEqual(['game:1', 'True', undefined, 'False']);
+  await expect
+    .poll(async () => JSON.stringify((await cluster.get('gamedeployment/bare')).status))
+    .toContain('does not answer the query of spec.players');
+  silence(false);
+  await cluster.waitFor('gamedeployment/bare', 'Ready');
+  const [pod] = await node.podsOf('bare');
+  await cluster.setImage('gamedeployment/bare', 'game:2');
+  await expect.poll(readStatuses).toEqual(['game:2', 'True', 'True', 'True']);
+  await cluster.waitFor('gamedeployment/bare', 'Ready');
+  expect((await node.podsOf('bare')).map(({ metadata }) => metadata.uid)).toEqual([pod!.metadata.uid]);
 });
