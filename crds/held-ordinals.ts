@@ -31,6 +31,9 @@ export const heldStatusFields = {
     .max(MAX_ORDINALS)
     .optional()
     .describe('The ordinals that were held, until a rollout has completed with them.'),
+  releasedReplicas: count
+    .optional()
+    .describe('Number of active pods of `releasedOrdinals` that still have that revision.'),
   heldReplicas: count
     .optional()
     .describe('Number of active pods that are held at another revision than `updateRevision`.'),

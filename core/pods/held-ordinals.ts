@@ -23,8 +23,8 @@ export const releasedOrdinalsOf = (status: object = {}): readonly ReleasedOrdina
 /** Whether the open rollout changes no pods but those of released ordinals. */
 export function updatesOnlyReleased(status: GameStatefulSetStatus = {}): boolean {
   const { currentRevision, updateRevision, replicas = 0, updatedReplicas = 0, heldReplicas = 0 } = status;
-  const { length } = releasedOrdinalsOf(status);
-  return length > 0 && currentRevision === updateRevision && updatedReplicas + heldReplicas + length >= replicas;
+  const known = updatedReplicas + heldReplicas + (status.releasedReplicas ?? 0);
+  return releasedOrdinalsOf(status).length > 0 && currentRevision === updateRevision && known >= replicas;
 }
 
 export const countHeldReplicas = (workload: GameWorkload): number =>

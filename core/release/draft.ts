@@ -18,7 +18,7 @@ import { formatStatusMessage, truncateToBytes } from '../util/status-message.ts'
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { findPauseAtRisk, selectorOf } from './bare-fields.ts';
 import type { ReleaseReason } from './reasons.ts';
-import { inRunOrder } from './rollback.ts';
+import { findLastCompleted, inRunOrder } from './rollback.ts';
 import { compareSortKeys, sortKeyOf } from './sort-key.ts';
 import type { ClusterView, Member } from './types.ts';
 
@@ -99,8 +99,13 @@ export const skipKey = (
 
 export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_CLUSTER];
 
-export const findCurrentStage = (draft: Draft): StageDraft | undefined =>
-  inRunOrder(draft.stages, draft.status.rollback).find(({ status }) => status.phase !== 'Passed');
+/** In a return from an unfinished version, the stages that never got it have nothing to undo, so they hold no other. */
+export function findCurrentStage({ stages, status }: Draft): StageDraft | undefined {
+  const { rollback, hurried, history, version } = status;
+  const open = inRunOrder(stages, rollback).filter((stage) => stage.status.phase !== 'Passed');
+  const isReturn = rollback && (hurried || findLastCompleted(history)?.version === version);
+  return (isReturn && open.find((stage) => !stage.status.spared)) || open[0];
+}
 
 /** `concat` is several times faster than `flatMap`, and each plan joins such lists. */
 export const membersOf = (parts: readonly { members: Member[] }[]): Member[] =>
@@ -219,8 +224,13 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
   const outcome = completionTime ? 'Completed' : abort ? 'Aborted' : 'Superseded';
   const endTime = completionTime ?? abort?.time ?? timeOf(input);
   const ended = version === undefined ? [] : [{ version, outcome, rollback, startTime, endTime } as const];
+  const isFirstUnfinished = history.at(-1)?.outcome === 'Completed';
+  const isSpared = ({ phase, updated, updating, spared }: StageStatus): boolean =>
+    !completionTime && phase === 'Pending' && updated + updating === 0 && (isFirstUnfinished || spared === true);
+  const spared = new Set(old.stages?.filter(isSpared).map(({ name }) => name));
   const stages = old.stages?.map(({ name, phase, startTime: began, superseded, images }) => ({
     ...newStageStatus(name),
+    spared: spared.has(name) || undefined,
     // A new name for the version must not take a rejected image past the stage that rejected it.
     images: completionTime ? undefined : images,
     // An abort has undone the stage already.

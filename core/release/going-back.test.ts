@@ -183,6 +183,19 @@ describe('a rollback', () => {
     expect(release.settle().named('Updating')).toEqual(['a-1']);
   });
 
+  test.each<[string, object]>([
+    ['has failed', { version: '1', template: 'r1', state: 'Failed', gate: undefined }],
+    ['has yet to get the revert', {}],
+  ])('is not held by a stage that the version never reached, whose member %s', (_, fields) => {
+    const release = releaseAfter(0).finish().editSpec({ version: '1' }).editMember('a-1', '1', 'r1');
+    expect(release.set(['b-1', 'b-2'], fields).settle().named('Updating')).toEqual(['a-1']);
+  });
+
+  test('is held by a stage that an earlier unfinished version has reached', () => {
+    const release = releaseAfter(1).finishAll().commit('3').editSpec({ version: '1' }).editMember('a-1', '1', 'r1');
+    expect([release.settle().position, release.named('Waiting')]).toEqual(['b VersionMismatch', NAMES]);
+  });
+
   test('takes a template that arrives after its annotation', () => {
     const release = releaseAfter(2)
       .editSpec({ version: '1' })

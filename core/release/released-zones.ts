@@ -1,11 +1,14 @@
 /**
  * A zone that leaves its hold catches up with a version that its stage has passed already, so no stage runs for it. Its
- * restart still keeps to the stage's windows and `maxConcurrent`, and waits while the Release is paused or aborted.
+ * restart still keeps to the stage's windows, `maxConcurrent` and `maxFailed`, and waits while the Release is paused,
+ * halted or aborted.
  */
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { listUpdating } from './admission.ts';
 import type { Draft, StageDraft, Wait } from './draft.ts';
+import { listRetriable } from './failures.ts';
+import { PHASE_BY_REASON } from './reasons.ts';
 import { listIds } from './text.ts';
 import type { Member } from './types.ts';
 import { findWindow } from './windows.ts';
@@ -15,16 +18,20 @@ export function admitReleasedZones(draft: Draft, wait: Wait): Wait {
   if (wait.reason === 'InvalidSpec') return wait;
   const details = draft.stages.flatMap((stage) => {
     const waiting = stage.allMembers.filter(({ hasWaitingZones }) => hasWaitingZones);
-    const obstacle = waiting.length > 0 && admitOrExplain(draft, stage, waiting);
+    const obstacle = waiting.length > 0 && admitOrExplain(draft, stage, waiting, wait);
     return obstacle ? `The released zones of ${listIds(waiting.map(({ id }) => id))} wait for ${obstacle}` : [];
   });
   return details.length === 0 ? wait : { ...wait, detail: [wait.detail ?? [], details].flat().join('. ') };
 }
 
-function admitOrExplain(draft: Draft, stage: StageDraft, waiting: Member[]): string | undefined {
-  const { name, windows, maxConcurrent = 1 } = stage.spec;
+function admitOrExplain(draft: Draft, stage: StageDraft, waiting: Member[], wait: Wait): string | undefined {
+  const { name, windows, maxConcurrent = 1, maxFailed = 0 } = stage.spec;
   if (draft.status.abort) return 'another version';
   if (draft.status.freeze) return 'resume';
+  if (PHASE_BY_REASON[wait.reason] === 'Halted') return 'the end of the halt';
+  const failed = listRetriable(draft, stage.members);
+  if (failed.length > (resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0))
+    return `the recovery of ${listIds(failed.map(({ id }) => id))}`;
   const window = windows && findWindow(windows, draft.nowMs);
   if (window?.isOpen === false) return `the window of stage ${name} at ${formatRfc3339(window.opensAtMs)}`;
   const limit = resolveIntOrPercent(maxConcurrent, stage.members.length, 'up') ?? 1;

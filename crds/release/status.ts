@@ -48,6 +48,7 @@ const stageStatusSchema = z.object({
   superseded: word
     .optional()
     .describe('An earlier version that the stage began and did not pass. Pods may still have it.'),
+  spared: z.boolean().optional().describe('The unfinished versions before this one did not reach the stage.'),
   startTime: timestamp.optional().describe('Time at which the first member was admitted, or the hook began.'),
   nextWindowTime: timestamp.optional().describe('Time at which the next window opens, while all are closed.'),
   hookRun: objectName.optional().describe("Name of the HookRun of the stage's hook."),

@@ -20,6 +20,7 @@ export const DEBOUNCE_MS = 1_500;
 const COUNTERS: ReadonlySet<string> = new Set<keyof Status>([
   ...(['replicas', 'readyReplicas', 'availableReplicas', 'unavailableReplicas', 'currentReplicas'] as const),
   ...(['updatedReplicas', 'updatedReadyReplicas', 'updatingReplicas', 'waitingReplicas', 'heldReplicas'] as const),
+  'releasedReplicas',
   ...([
     'fleet',
     'images',

@@ -3,6 +3,7 @@
 import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { listHolds } from '../../pods/held-ordinals.ts';
+import { ordinalPodName } from '../../pods/ordinals.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { PlanInput } from '../plan/types.ts';
@@ -16,8 +17,13 @@ export function toOrdinalStatus(input: PlanInput<GameWorkload>, { held, perRevis
     held === undefined
       ? (perRevision[stable] ?? 0)
       : pods.filter((pod) => isActive(pod) && revisionOf(pod) === stable).length;
+  const had = new Map(
+    releasedOrdinals.map((each) => [ordinalPodName(workload.metadata.name, each.ordinal), each.revision]),
+  );
+  const unchanged = pods.filter((pod) => had.get(pod.metadata.name) === revisionOf(pod) && isActive(pod));
   return {
     currentReplicas,
+    releasedReplicas: unchanged.length || undefined,
     heldReplicas: held,
     heldOrdinals: heldOrdinals.length === 0 ? undefined : heldOrdinals,
     releasedOrdinals: releasedOrdinals.length === 0 ? undefined : releasedOrdinals,

@@ -139,6 +139,7 @@ status:
   heldOrdinals: [{ ordinal: 2, revision: world-5d9755c8cc, blocksScaleIn: true }]
   releasedOrdinals: [{ ordinal: 1, revision: world-5d9755c8cc }]
   heldReplicas: 1
+  releasedReplicas: 1
   currentRevision: world-5d9755c8cc
   previousRevisions: [world-6b8f7d4c9]
   updateRevision: world-65bb57b6b5

@@ -62,6 +62,7 @@ status:
       interrupted: true
       unchecked: false
       superseded: "1.41"
+      spared: true
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
       hookRun: release-shards-test-x7k2p-1
