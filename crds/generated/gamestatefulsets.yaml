@@ -2044,6 +2044,12 @@ spec:
                         type: string
                         maxLength: 253
                         description: The revision that it had, and that an abort returns it to.
+                releasedReplicas:
+                  description: Number of active pods of `releasedOrdinals` that still have that revision.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
                 heldReplicas:
                   description: Number of active pods that are held at another revision than `updateRevision`.
                   type: integer

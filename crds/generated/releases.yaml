@@ -574,6 +574,9 @@ spec:
                         description: An earlier version that the stage began and did not pass. Pods may still have it.
                         type: string
                         maxLength: 64
+                      spared:
+                        description: The unfinished versions before this one did not reach the stage.
+                        type: boolean
                       startTime:
                         description: Time at which the first member was admitted, or the hook began.
                         type: string

@@ -4201,6 +4201,12 @@ spec:
                         type: string
                         maxLength: 253
                         description: The revision that it had, and that an abort returns it to.
+                releasedReplicas:
+                  description: Number of active pods of `releasedOrdinals` that still have that revision.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
                 heldReplicas:
                   description: Number of active pods that are held at another revision than `updateRevision`.
                   type: integer
@@ -14024,6 +14030,9 @@ spec:
                         description: An earlier version that the stage began and did not pass. Pods may still have it.
                         type: string
                         maxLength: 64
+                      spared:
+                        description: The unfinished versions before this one did not reach the stage.
+                        type: boolean
                       startTime:
                         description: Time at which the first member was admitted, or the hook began.
                         type: string
