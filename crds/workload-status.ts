@@ -62,6 +62,12 @@ const canaryStatusSchema = z.object({
     .max(253)
     .optional()
     .describe("Name of the background hook's HookRun, while it runs or its failure pauses the rollout."),
+  followsUnapproved: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if the rollout has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name the revision.',
+    ),
   stepEvents,
 });
 

@@ -52,9 +52,9 @@ const retryPrewarm: RetryPulls = async (channel, key) => (await channel.send<num
 const workloadRoute = (kind: RolloutKind, retryPulls: RetryPulls): CommandRoute => ({
   workflowId: workloadId,
   rolloutId,
-  // The controller checks `spec.revision`.
   toInput: (command) => ({
     ...toCommandInput(command),
+    revision: command.spec.revision,
     pod: command.spec.pod,
     withdraw: command.spec.withdraw || undefined,
   }),

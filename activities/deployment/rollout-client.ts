@@ -163,12 +163,12 @@ export class RolloutClient {
 
   #start(
     { metadata: { uid = '' } }: Deployment,
-    { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
+    { from: fromRevision, to: toRevision, rolledBack, followsUnapproved }: RolloutRecord,
     rest: Omit<StartRolloutRequest, 'key' | 'uid' | 'fromRevision' | 'toRevision' | 'rolledBack'>,
   ): Promise<StartedRollout> {
     return startRollout(
       this.#ports.runs,
-      { key: this.#key, uid, fromRevision, toRevision, rolledBack, ...rest },
+      { key: this.#key, uid, fromRevision, toRevision, rolledBack, followsUnapproved, ...rest },
       this.#attempt,
     );
   }

@@ -102,6 +102,7 @@ export interface StartRolloutRequest {
   /** Added by `startRollout`. */
   rollbackRequest?: RollbackRequest;
   followsAbort?: true;
+  followsUnapproved?: true;
   hasPodsToReturn?: true;
   /** For the run that this one supersedes: what was done to pods since it was last told. */
   pods?: PodChange[];

@@ -1,8 +1,11 @@
 /** Reads the position of a rollout from the workload's status. */
+
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { isAborted } from '../../core/reasons.ts';
+import { leavesApproval, verbsOf } from '../../core/rollout/approval.ts';
 import { hasPauseCommand } from '../../core/rollout/behind.ts';
+import { toSteps } from '../../core/rollout/steps-hash.ts';
 import type { ResumePoint } from '../../core/rollout/types.ts';
 import { ATTEMPT_LABEL } from '../../core/well-known-keys.ts';
 import type { PlanInput } from '../../core/workload/plan/types.ts';
@@ -26,9 +29,22 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
     ...(isSameRollout ? findBackgroundRun(input, pausedBy) : {}),
     ...(isSameRollout ? findReleaseGate(status) : {}),
     ...(isSameRollout && status.canary?.stepEvents ? { stepEvents: status.canary.stepEvents } : {}),
+    ...((isSameRollout ? status.canary?.followsUnapproved : statusLeavesApproval(workload)) && {
+      followsUnapproved: true,
+    }),
     aborted: isSameRollout && isAborted(status),
     partial: podRevisions.has(input.updateRevision) && podRevisions.size > 1,
   };
+}
+
+/** The status describes the rollout that is about to be replaced. */
+function statusLeavesApproval({ spec, status = {} }: GameWorkload): true | undefined {
+  const isTimed = toSteps(spec)[status.currentStepIndex ?? 0]?.pause?.durationSeconds !== undefined;
+  return leavesApproval({
+    awaitsApproval: getPauseReason(status) === 'PausedByCanaryPauseStep' && !isTimed,
+    followsUnapproved: status.canary?.followsUnapproved && !isAborted(status),
+    verbs: verbsOf(status.canary?.stepEvents),
+  });
 }
 
 function findReleaseGate({ release }: GameWorkloadStatus): Pick<ResumePoint, 'release'> {

@@ -1,14 +1,16 @@
 /** `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. A rejected command exits with code 1. */
+
 import type { Command } from 'commander';
 import { describeNoPodHooks } from '../../core/commands/route.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { APPROVING_VERBS } from '../../core/rollout/approval.ts';
 import { holdfastCommand } from '../../core/rollout/command-text.ts';
 import { ROLLOUT_TARGETS, type RolloutKind } from '../../core/rollout/target.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { readTarget } from '../client/commands/binding.ts';
-import { GOING_ON, warnAboutAbort } from '../client/commands/known-failure.ts';
+import { warnAboutAbort } from '../client/commands/known-failure.ts';
 import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
@@ -91,7 +93,8 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
     )
     .option('--reason <text>', 'reason to record in the log of the rollout or Release')
     .addHelpText('after', formatHelpFooter(commandName));
-  if (GOING_ON.includes(commandName)) command.option('-y, --yes', 'do not ask before going on past a known failure');
+  if (APPROVING_VERBS.includes(commandName))
+    command.option('-y, --yes', 'do not ask before going on past a known failure');
   if (commandName === 'abort') command.option('-y, --yes', 'do not ask before an older version starts on a world');
   const podOption = POD_OPTIONS[commandName];
   if (podOption !== undefined) command.option('--pod <name>', podOption);
@@ -111,7 +114,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   // `--pod` itself names the failure that is to be passed.
   const mayAsk = !flags.yes && pod === undefined && (await hasKubeconfig(flags));
   const read = () => useCluster((client) => readTarget(client, { ...target, namespace }));
-  if (mayAsk && GOING_ON.includes(commandName)) await confirmFailure(commandName, read);
+  if (mayAsk && APPROVING_VERBS.includes(commandName)) await confirmFailure(commandName, read);
   if (mayAsk && commandName === 'abort')
     await confirmWorlds(await read().then((found) => found && warnAboutAbort(found)));
   // Check before sending, because the command may cause the pod to be deleted.

@@ -62,6 +62,8 @@ export interface RolloutRecord {
   startsAborted?: true;
   /** For a member of a Release: the previous rollout was aborted, and its pods may still be returning. */
   followsAbort?: true;
+  /** See core/rollout/approval.ts. */
+  followsUnapproved?: true;
   /** For a member that returns to its stable revision: another ReplicaSet had pods when the return began. */
   hasPodsToReturn?: true;
   /** The rollout is aborted, and no ReplicaSet is left to return to. */

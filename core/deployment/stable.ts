@@ -1,6 +1,7 @@
 /** Decides whether a Deployment's template needs a rollout, and which revision is the stable one. */
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
+import { rolloutLeavesApproval } from '../rollout/approval.ts';
 import { becomesStable, findPass } from '../rollout/passed.ts';
 import { isUndoing } from '../rollout/release-gate.ts';
 import { findHeldStable, isHeldAs } from './held.ts';
@@ -33,7 +34,9 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   const idle = all.isMember || all.hasSteps ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
   const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets) ?? idle;
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
-  const record = { from, to, rolledBack: from === to && (previous?.from ?? held?.metadata.name) === to, spec: '' };
+  const rolledBack = from === to && (previous?.from ?? held?.metadata.name) === to;
+  const followsUnapproved = rolloutLeavesApproval(previous?.last?.view, previous);
+  const record = { from, to, rolledBack, spec: '', ...(followsUnapproved && { followsUnapproved }) };
   const wasAborted = usesLabels && previous === undefined && from !== to && isHeldAs(newSet, 'aborted');
   if (wasAborted) return { ...record, startsAborted: true };
   return all.isMember ? withGateFacts(record, previous, oldSets.filter(isActive)) : record;

@@ -133,3 +133,24 @@ test("resume ends the members' current pause steps, and skip those of the whole 
   release.finish();
   expect(pauseAt(1).position).toBe('b PausedByMember');
 });
+
+const toPause = (release: ReleaseScenario) => release.settle().finishAll().finishHook('Successful');
+
+test.each<[string, (release: ReleaseScenario) => ReleaseScenario]>([
+  ['at once', (release) => release.commit('9')],
+  ['members first', (release) => release.editMember('a-1', '9', 'r9').settle().commit('9')],
+  ['through another version', (release) => release.commit('8').settle().commit('9')],
+])('an approval must name a version that has replaced a waiting one: %s', (_, replace) => {
+  const release = toPause(replace(inPause()));
+  for (const verb of ['resume', 'skip', 'promote'] as const)
+    expect(release.send(verb, { stage: 'a' })).toMatch(
+      new RegExp(`^rejected.*holdfast ${verb} .* --version 9 --stage a`),
+    );
+  expect(after(release, 'pause', 'resume').position).toBe('a PausedByStage');
+  expect(release.send('resume', { version: '9' })).toMatch(/^Ended the pause/);
+});
+
+test('a bare resume works if the previous version was not waiting for approval', () => {
+  for (const previous of [inHook(), after(inPause(), 'abort'), after(inPause(), 'resume')])
+    expect(toPause(previous.commit('9')).send('resume')).toMatch(/^Ended the pause/);
+});

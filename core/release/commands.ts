@@ -1,5 +1,7 @@
 /** Applies the user commands to a Release: pause, resume, skip, retry, abort and promote. */
+
 import { MAX_SKIPPED } from '../../crds/release/constants.ts';
+import { APPROVING_VERBS, describeUnnamedApproval } from '../rollout/approval.ts';
 import type { CommandInput, RolloutCommand } from '../rollout/types.ts';
 import { listLeftBehind } from './completion.ts';
 import {
@@ -21,7 +23,7 @@ import { planDraft, type ReleasePlan } from './planner.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
 import { acceptEdits, isEdited, isUndoingUnfinished, unmarkReleased } from './revisions.ts';
 import { listRecords } from './status.ts';
-import { describeSkipped, listMembers } from './text.ts';
+import { commandFor, describeSkipped, listMembers } from './text.ts';
 
 export interface ReleaseCommand {
   /** Unique for each signal or update. */
@@ -92,6 +94,11 @@ function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCo
     !wait.verbs?.includes(verb)
   )
     return `The release is aborted: ${wait.hint}`;
+  // A freeze is not about one version, and a rollback has no pauses.
+  const needsName = draft.status.followsUnapproved && stage !== undefined && !draft.status.rollback && !endsFreeze;
+  const isAtPause = wait.reason === 'PausedByStage' || wait.reason === 'PausedByMember';
+  if (needsName && input.version === undefined && (verb === 'promote' || (isAtPause && APPROVING_VERBS.includes(verb))))
+    return describeUnnamedApproval('Version', version, commandFor(draft, verb));
   return undefined;
 }
 

@@ -1,4 +1,5 @@
 /** The state that the parts of one plan share. They change `status` and add to `events`, `orders` and `newHookRun`. */
+
 import type { CommandSpec } from '../../crds/command.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -11,6 +12,7 @@ import {
 import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
 import type { MemberRecord, ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import { APPROVING_VERBS, leavesApproval } from '../rollout/approval.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
 import type { EventNote } from '../util/events.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
@@ -245,9 +247,29 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
     revisions,
     ...{ conditions, admitted, freeze, hookRuns, lastCommand, lastCommandTime, log },
     version: input.release.spec.version,
+    ...(outcome === 'Superseded' && versionLeavesApproval(old) && { followsUnapproved: true }),
     startTime: timeOf(input),
     history: [...history, ...ended].slice(-MAX_PAST_VERSIONS),
   };
+}
+
+/** Reads the log, because members that get their new version before the Release does have changed what it waits for. */
+function versionLeavesApproval({
+  version,
+  currentStage,
+  stages,
+  log = [],
+  followsUnapproved,
+}: ReleaseStatus): true | undefined {
+  const entries = log.filter((entry) => entry.version === version);
+  const isTimed = stages?.find(({ name }) => name === currentStage)?.pauseEndTime !== undefined;
+  const pauses = ['PausedByMember', ...(isTimed ? [] : ['PausedByStage'])];
+  const last = entries.findLast(({ reason }) => pauses.includes(reason) || APPROVING_VERBS.includes(reason));
+  return leavesApproval({
+    awaitsApproval: last !== undefined && last.stage === currentStage && pauses.includes(last.reason),
+    followsUnapproved,
+    verbs: entries.map(({ reason }) => reason),
+  });
 }
 
 /** Returns the stage to its updates. Its hook and its pause run again afterwards. */

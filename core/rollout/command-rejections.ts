@@ -1,6 +1,9 @@
 /** Decides whether a user command is valid in the rollout's current state. */
+
 import { factsOf } from '../reasons.ts';
+import { APPROVING_VERBS, describeUnnamedApproval } from './approval.ts';
 import { isBackgroundHookOpen } from './background-hook.ts';
+import { rolloutCommand, rolloutSignal } from './command-text.ts';
 import { isAtGate } from './release-gate.ts';
 import {
   currentStep,
@@ -11,6 +14,7 @@ import {
   isPastSteps,
   isPaused,
   type RolloutState,
+  skipsSteps,
 } from './state.ts';
 import { kindOf, targetOf } from './target.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
@@ -31,7 +35,20 @@ export function findRejection(
   if (isAbortWithheld(state)) return command === 'retry' || command === 'abort' ? undefined : describeRollout(state);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
-  return REJECTION_CHECKS[command](state, nowMs, message);
+  return REJECTION_CHECKS[command](state, nowMs, message) ?? findUnnamedApproval(state, command, message);
+}
+
+/** A step's number does not tell two revisions apart. */
+export function findUnnamedApproval(
+  state: RolloutState,
+  command: RolloutCommand,
+  { revision }: CommandInput,
+): string | undefined {
+  const needsName = state.followsUnapproved && state.steps.length > 0 && !skipsSteps(state);
+  if (!needsName || revision !== undefined || !APPROVING_VERBS.includes(command)) return undefined;
+  if (command === 'skip' && (state.part !== 'pause' || failureOutsideStep(state))) return undefined;
+  const commands = `${rolloutCommand(state, command)} or ${rolloutSignal(state, command)}`;
+  return describeUnnamedApproval('Revision', state.toRevision, commands);
 }
 
 /** Returns why `resume` is rejected, if a failure is the cause. Ending a `pause` command leaves the failure as it is. */

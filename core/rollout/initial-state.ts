@@ -98,6 +98,7 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
     ...(safeguards ? { safeguards } : {}),
     ...(changeCause ? { changeCause } : {}),
     ...(skipReason ? { skipReason } : {}),
+    ...((start.followsUnapproved ?? resumeAt?.followsUnapproved) && { followsUnapproved: true }),
     stepIndex,
     ...nonDefaultNamespace(start.temporalNamespace),
     startedAtMs: nowMs,
@@ -137,6 +138,7 @@ export function resumePointOf(view: RolloutView | null): ResumePoint {
     ...hook,
     ...(backgroundHook && { backgroundHook }),
     ...(skipReason && { skipReason }),
+    ...(view?.followsUnapproved && { followsUnapproved: true }),
     ...(release && { release }),
     ...(view?.stepEvents && { stepEvents: view.stepEvents }),
   };

@@ -9,7 +9,7 @@ import { withoutUndefined } from '../util/plain-json.ts';
 import { advance, beginCheck, enterPart } from './advance.ts';
 import { allowanceOf, mayGrow, namedOrdinalsOf, needsCanary, scheduleAllowSignal } from './allowance.ts';
 import { resetBackgroundHook } from './background-hook.ts';
-import { findResumeFailure } from './command-rejections.ts';
+import { findResumeFailure, findUnnamedApproval } from './command-rejections.ts';
 import { resumeToken } from './command-text.ts';
 import { applyCommand, type CommandResult, recordIgnoredMessage } from './commands.ts';
 import { followWorlds } from './exit-steps.ts';
@@ -18,7 +18,7 @@ import type { Revise } from './messages.ts';
 import { addNote } from './notes.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { followReleaseLabel } from './release-gate.ts';
-import { copyState, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, isPaused as isAtPause, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { targetOf } from './target.ts';
 import type { Safeguards, Step } from './types.ts';
@@ -47,14 +47,22 @@ export function applyRevise(state: RolloutState, change: Revise, nowMs: number, 
   const isLifted =
     (change.pauseLifted === true && !draft.background?.failure) || isCurrentPause(draft, change.liftedPause);
   const isUnpaused = isLifted || (state.userPausedSinceMs !== undefined && !change.pausedByUser);
-  const refused = isUnpaused ? refuseEdit(draft, `clearing ${targetOf(draft).paths.paused}`, nowMs, warn) : undefined;
+  const unnamed = isLifted && isAtPause(draft) ? findUnnamedApproval(draft, 'resume', {}) : undefined;
+  const edit = `clearing ${targetOf(draft).paths.paused}`;
+  const refused = isUnpaused ? refuseEdit(draft, edit, nowMs, warn, unnamed) : undefined;
   const lifted = refused ?? (isLifted ? resumeBy(draft, 'spec.updateStrategy.paused', nowMs) : draft);
   return consumeResumeToken(lifted, change.resumeToken, nowMs, warn);
 }
 
-/** Undefined unless a failure keeps the edit from resuming the rollout. */
-function refuseEdit(state: RolloutState, edit: string, nowMs: number, warn?: Warn): RolloutState | undefined {
-  const failure = findResumeFailure(state);
+/** Undefined unless a failure or `other` keeps the edit from resuming the rollout. */
+function refuseEdit(
+  state: RolloutState,
+  edit: string,
+  nowMs: number,
+  warn?: Warn,
+  other?: string,
+): RolloutState | undefined {
+  const failure = findResumeFailure(state) ?? other;
   if (failure === undefined) return undefined;
   const text = `${edit} did not resume the rollout. ${failure}`;
   warn?.(text);
@@ -153,7 +161,7 @@ function resumeBy(state: RolloutState, by: string, nowMs: number): RolloutState 
 function resumeByEdit(state: RolloutState, by: string, nowMs: number): CommandResult {
   const draft = { ...state };
   addNote(draft, `resume by an edit of ${by}`);
-  return applyCommand(draft, 'resume', { by, step: state.stepIndex }, nowMs);
+  return applyCommand(draft, 'resume', { by, revision: state.toRevision, step: state.stepIndex }, nowMs);
 }
 
 /**

@@ -99,6 +99,8 @@ export interface RolloutStart {
   changeCause?: string;
   skipReason?: SkipReason;
   rollbackRequest?: RollbackRequest;
+  /** See approval.ts. */
+  followsUnapproved?: true;
   /** A member's rollout supersedes an aborted one, whose pods must not stay while it waits for admission. */
   followsAbort?: true;
   /** A member returns to its stable revision, and has pods of another one. */
@@ -126,6 +128,8 @@ export interface RolloutState {
   safeguards?: Safeguards;
   changeCause?: string;
   skipReason?: SkipReason;
+  /** See approval.ts. */
+  followsUnapproved?: true;
   /** Equals the number of steps once all are done. */
   stepIndex: number;
   part: StepPart;

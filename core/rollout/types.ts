@@ -117,6 +117,7 @@ export interface ResumePoint {
   hookAttempt?: number;
   backgroundHook?: BackgroundRunView;
   skipReason?: SkipReason;
+  followsUnapproved?: true;
   release?: ReleaseView;
   stepEvents?: StepEvent[];
 }
@@ -142,6 +143,8 @@ export interface RolloutView {
   skipReason?: SkipReason;
   release?: ReleaseView;
   stepEvents?: StepEvent[];
+  /** See approval.ts. */
+  followsUnapproved?: true;
   /** The pause is for a crash of a canary pod. */
   hasCrashed?: true;
   /** The rollout is aborted when its progress deadline passes. */

@@ -48,6 +48,7 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(state.hook && state.hook.attempt > 1 ? { hookAttempt: state.hook.attempt } : {}),
     ...(state.background ? { backgroundHook: backgroundViewOf(state.background) } : {}),
     ...(state.skipReason ? { skipReason: state.skipReason } : {}),
+    ...(state.followsUnapproved && { followsUnapproved: true }),
     ...(release ? { release } : {}),
     ...(state.stepEvents?.length ? { stepEvents: state.stepEvents } : {}),
     ...(state.crash ? { hasCrashed: true } : {}),

@@ -26,6 +26,8 @@ export interface RolloutLink {
   view: RolloutView | null;
   /** Where the status had the rollout, for a run that is lost before it has sent a view. */
   recovered?: ResumePoint;
+  /** See core/rollout/approval.ts. */
+  followsUnapproved?: true;
   /** What was done to pods since the rollout was last told. */
   pods?: PodChange[];
 }

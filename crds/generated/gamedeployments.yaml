@@ -1799,6 +1799,9 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                    followsUnapproved:
+                      description: True if the rollout has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name the revision.
+                      type: boolean
                     stepEvents:
                       description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.
                       maxItems: 64

@@ -922,6 +922,9 @@ spec:
                     delivered:
                       description: True once every open rollout of the stage has been aborted.
                       type: boolean
+                followsUnapproved:
+                  description: True if this version has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name it.
+                  type: boolean
                 promoted:
                   description: True if `promote` has turned off the hooks, pauses and windows of this version.
                   type: boolean

@@ -259,6 +259,12 @@ export const releaseStatusSchema = z.object({
     })
     .optional()
     .describe('Set when the release is aborted, until `retry` or a new version.'),
+  followsUnapproved: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if this version has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name it.',
+    ),
   promoted: z
     .boolean()
     .optional()

@@ -35,6 +35,7 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
       skipReason,
       rollbackRequest: request.rollbackRequest,
       followsAbort,
+      followsUnapproved: request.followsUnapproved,
       hasPodsToReturn,
       resumeAt,
     },

@@ -3,6 +3,7 @@
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { WorkloadObservation } from '../../activities/workload/types.ts';
+import { rolloutLeavesApproval } from '../../core/rollout/approval.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { isUndoing } from '../../core/rollout/release-gate.ts';
 import { takePodChanges } from '../../core/workload/pod-changes.ts';
@@ -62,6 +63,7 @@ export async function beginRollout(
   const resumeAt = recovered === undefined || isStateless ? {} : { resumeAt: recovered };
   // The previous rollout may have completed since the observation.
   const skipReason = observation.stableRevision === choice.fromRevision ? observation.skipReason : undefined;
+  const followsUnapproved = rolloutLeavesApproval(state.rollout?.view, state.rollout) ?? recovered?.followsUnapproved;
   const request: StartRolloutRequest = {
     key,
     uid: state.uid,
@@ -72,6 +74,7 @@ export async function beginRollout(
     ...(observation.spec.safeguards?.release && isUndoing(state.rollout?.view) && { followsAbort: true }),
     // After a rollout has closed, pods only catch up with a revision that was admitted.
     ...(state.rollout?.isOpen !== false && findPodsToReturn(choice, observation)),
+    ...(followsUnapproved && { followsUnapproved }),
     ...resumeAt,
     ...takePodChanges(state),
     ...(recovered && { isRecovery: true }),
@@ -80,11 +83,11 @@ export async function beginRollout(
   const summary = `start the rollout from ${choice.fromRevision} to ${choice.toRevision}`;
   state.stableRevision = choice.fromRevision;
   // Link first: the rollout's first allowance can arrive before the activity returns.
-  state.rollout = linkTo({ ...choice, recovered: request.resumeAt }, request.number);
+  state.rollout = linkTo({ ...request, recovered: request.resumeAt }, request.number);
   delete state.sent.kept;
   const { number, isNew, first } = await startOrReplace(state, request, summary);
   const isLinked = state.rollout.number === number;
-  if (!isLinked) state.rollout = linkTo({ ...choice, recovered: request.resumeAt }, number);
+  if (!isLinked) state.rollout = linkTo({ ...request, recovered: request.resumeAt }, number);
   resetSentSignals(state);
   // If the number differs, the first allowance was ignored. The `revise` signal makes the rollout send it again.
   if (isLinked && isNew === true) recordSpecSent(state, observation.spec);
@@ -124,7 +127,14 @@ function resetSentSignals(state: WorkloadState): void {
 }
 
 const linkTo = (
-  { fromRevision, toRevision, rolledBack, hasReleased, recovered }: RolloutChoice & Pick<RolloutLink, 'recovered'>,
+  {
+    fromRevision,
+    toRevision,
+    rolledBack,
+    hasReleased,
+    recovered,
+    followsUnapproved,
+  }: RolloutChoice & Pick<RolloutLink, 'recovered' | 'followsUnapproved'>,
   number: number,
 ): RolloutLink => ({
   number,
@@ -137,6 +147,7 @@ const linkTo = (
   allowance: null,
   view: null,
   recovered,
+  ...(followsUnapproved && { followsUnapproved }),
 });
 
 /** Restarts a terminated rollout workflow, paused at its last known step. */
@@ -146,11 +157,21 @@ export async function ensureRolloutRunning(
 ): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
-  const { number, fromRevision, toRevision, rolledBack, view } = link;
+  const { number, fromRevision, toRevision, rolledBack, view, followsUnapproved } = link;
   const { spec } = observation;
   const resumeAt = (view === null && link.recovered) || resumePointOf(view);
   const summary = 'check that the rollout is running';
-  const request = { key, uid: state.uid, number, fromRevision, toRevision, rolledBack, spec, resumeAt };
+  const request = {
+    key,
+    uid: state.uid,
+    number,
+    fromRevision,
+    toRevision,
+    rolledBack,
+    followsUnapproved,
+    spec,
+    resumeAt,
+  };
   const started = await startOrReplace(state, { ...request, ...findPodsToReturn(link, observation) }, summary);
   if (state.rollout !== link || (!started.restarted && started.number === number)) return;
   state.rollout = linkTo({ ...link, recovered: resumeAt }, started.number);

@@ -1,4 +1,5 @@
 /** Decides whether a command would go on past a failure. The CLI and the dashboard then ask first. */
+
 import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
 import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { toSummary } from '../../../core/outcome/waiting.ts';
@@ -6,6 +7,7 @@ import { warnAboutWorldsOfAbort } from '../../../core/pods/world-record.ts';
 import { factsOf } from '../../../core/reasons.ts';
 import { skipKey } from '../../../core/release/draft.ts';
 import { describeUntested } from '../../../core/release/text.ts';
+import { APPROVING_VERBS } from '../../../core/rollout/approval.ts';
 import { passesFailure } from '../../../core/rollout/step-events.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
@@ -17,22 +19,26 @@ import type { KnownFailure } from '../overview/types.ts';
 
 interface Workload {
   kind: string;
-  status?: { conditions?: readonly Condition[]; canary?: { stepEvents?: StepEvent[] } };
+  status?: { conditions?: readonly Condition[]; canary?: { stepEvents?: StepEvent[]; followsUnapproved?: boolean } };
 }
 
 export type Commanded = Release | Workload;
-
-export const GOING_ON: readonly string[] = ['resume', 'skip', 'promote'];
 
 const isRelease = (object: Commanded): object is Release => object.kind === 'Release';
 
 /** Undefined also if the controller will not let `verb` pass the failure. Its own rejection says what helps. */
 export function findKnownFailure(object: Commanded, verb: string): KnownFailure | undefined {
-  if (!GOING_ON.includes(verb)) return undefined;
+  if (!APPROVING_VERBS.includes(verb)) return undefined;
   const found = isRelease(object) ? listReleaseFailures(object, verb) : listWorkloadFailures(object, verb);
   if (found.length === 0) return undefined;
   const sentences = found.map(({ message }) => `${printable(toSummary(message))}.`);
   return { id: found.map(({ id }) => id).join(), message: sentences.join(' ') };
+}
+
+/** Whether `verb` would approve a version that has replaced one that was waiting for approval. */
+export function approvesSuccessor(object: Commanded, verb: string): boolean {
+  const position = isRelease(object) ? object.status : object.status?.canary;
+  return APPROVING_VERBS.includes(verb) && position?.followsUnapproved === true;
 }
 
 /** The warning before an abort. Undefined if no world would go back. */

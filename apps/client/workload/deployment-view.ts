@@ -18,7 +18,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
   const { apiVersion, kind, metadata, spec, status = {} } = deployment;
   const settings = readCanarySettings(deployment);
   const record = readRecord(deployment);
-  const { phase, stepIndex, pause, release, stepEvents } = record?.last?.view ?? {};
+  const { phase, stepIndex, pause, release, stepEvents, followsUnapproved } = record?.last?.view ?? {};
   const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
   const currentRevision = (phase === 'Completed' ? record?.to : record?.from) ?? findStableSet(sets)?.metadata.name;
   const { waiting, commands } = readDeploymentWaiting(deployment);
@@ -46,7 +46,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
       waiting: waiting.length > 0 ? waiting : undefined,
       commands,
       currentStepIndex: stepIndex,
-      canary: stepEvents && { stepEvents },
+      canary: (stepEvents ?? followsUnapproved) && { stepEvents, followsUnapproved },
       pauseConditions: pause && [{ reason: pause.reason }],
       release: release && toReleaseStatus(release),
       traffic: record?.traffic && { weight: record.traffic.weight, isHandingOver: phase === 'Completed' },

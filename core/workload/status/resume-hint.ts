@@ -34,18 +34,19 @@ const formatCommandLines = (workload: WorkloadRef, command: string, options: Sig
 export const formatCommandHint = (workload: WorkloadRef, command: string, options: SignalOptions): string =>
   joinWithOr(formatCommandLines(workload, command, options));
 
-type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
+type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace' | 'followsUnapproved'>;
 
 /** Lists every way to end the current pause. Includes `paused: false` only if the spec has `paused: true`. */
 export function formatResumeOptions(
   workload: GameWorkload,
   revision: string,
-  { stepIndex: step, temporalNamespace }: RolloutPosition,
+  { stepIndex: step, temporalNamespace, followsUnapproved }: RolloutPosition,
 ): string {
   const options = [
     ...formatCommandLines(workload, 'resume', { revision, step, temporalNamespace }),
     `the annotation ${RESUME_ANNOTATION}: ${resumeToken(revision, step)}`,
   ];
-  if (workload.spec.updateStrategy?.paused === true) options.push('spec.updateStrategy.paused: false');
+  if (workload.spec.updateStrategy?.paused === true && !followsUnapproved)
+    options.push('spec.updateStrategy.paused: false');
   return joinWithOr(options);
 }

@@ -161,6 +161,7 @@ function rolloutFields(input: StatusInput): RolloutFields {
         ...canary,
         ...(hookRun && { currentStepHookRun: hookRun }),
         ...(backgroundHookRun && { backgroundHookRun }),
+        ...(view.followsUnapproved && { followsUnapproved: true }),
         ...(view.stepEvents && { stepEvents: view.stepEvents }),
       },
     };

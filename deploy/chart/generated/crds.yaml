@@ -1801,6 +1801,9 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                    followsUnapproved:
+                      description: True if the rollout has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name the revision.
+                      type: boolean
                     stepEvents:
                       description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.
                       maxItems: 64
@@ -3840,6 +3843,9 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                    followsUnapproved:
+                      description: True if the rollout has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name the revision.
+                      type: boolean
                     stepEvents:
                       description: The latest events of the open rollout's steps, oldest first. A step that starts again loses its own, except the skip of a failure.
                       maxItems: 64
@@ -14378,6 +14384,9 @@ spec:
                     delivered:
                       description: True once every open rollout of the stage has been aborted.
                       type: boolean
+                followsUnapproved:
+                  description: True if this version has replaced one that was waiting for approval. `resume`, `skip` and `promote` must then name it.
+                  type: boolean
                 promoted:
                   description: True if `promote` has turned off the hooks, pauses and windows of this version.
                   type: boolean

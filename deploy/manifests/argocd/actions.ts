@@ -1,4 +1,5 @@
 /** Argo CD's resource actions, in Lua. Each creates a Command, so none edits an object that Git owns. */
+import { APPROVING_VERBS } from '../../../core/rollout/approval.ts';
 import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../../crds/api.ts';
 import type { CommandSpec } from '../../../crds/command.ts';
@@ -13,6 +14,8 @@ interface ActionSet {
   enabledIf: Partial<Record<Verb, string>>;
   /** Lua statements that bind the Command to the position that Argo CD sees. */
   pin?: string;
+  /** A Lua expression. Argo CD sees the newest revision, which the person who clicks may not have seen. */
+  followsUnapproved?: string;
 }
 
 /** The format of `resource.customizations.actions.*` in argocd-cm. */
@@ -38,6 +41,7 @@ export const GAME_WORKLOAD_ACTIONS: ActionSet = {
   command.spec.step = (status.commands or {}).step
   command.spec.revision = (status.commands or {}).revision
   `,
+  followsUnapproved: '(status.canary or {}).followsUnapproved',
 };
 
 export const RELEASE_ACTIONS: ActionSet = {
@@ -46,6 +50,7 @@ export const RELEASE_ACTIONS: ActionSet = {
   command.spec.version = status.version
   command.spec.stage = status.currentStage
   `,
+  followsUnapproved: 'status.followsUnapproved',
 };
 
 /**
@@ -81,7 +86,12 @@ export const COMPUTE_NODE_ACTIONS: ActionSet = {
 const nameOf = (verb: string): string => `holdfast-${verb}`;
 
 /** `user` is the Kubernetes user that Argo CD's API server acts as. */
-export function buildActions({ prelude, enabledIf, pin = '' }: ActionSet, user: string): ResourceActions {
+export function buildActions(
+  { prelude, enabledIf, pin = '', followsUnapproved }: ActionSet,
+  user: string,
+): ResourceActions {
+  const pinFor = (verb: string): string =>
+    followsUnapproved && APPROVING_VERBS.includes(verb) ? `if not ${followsUnapproved} then\n${pin}\nend` : pin;
   const entries = Object.entries(enabledIf).map(
     ([verb, when]) => `  ["${nameOf(verb)}"] = { disabled = not (${when}) },`,
   );
@@ -90,7 +100,7 @@ export function buildActions({ prelude, enabledIf, pin = '' }: ActionSet, user: 
     'discovery.lua': [OBJECT_HELPERS, prelude, 'return {', ...entries, '}', ''].join('\n'),
     definitions: Object.keys(enabledIf).map((verb) => ({
       name: nameOf(verb),
-      'action.lua': `${createCommand(verb, user, pin)}\n`,
+      'action.lua': `${createCommand(verb, user, pinFor(verb))}\n`,
     })),
   };
 }

@@ -235,6 +235,15 @@ describe('actions', () => {
     expect(created?.resource.spec).toMatchObject({ step: 3, revision: 'r7' });
   });
 
+  it.each([
+    ['GameDeployment', 'revision', { commands: { revision: 'r7' }, canary: { followsUnapproved: true } }],
+    ['Release', 'version', { version: 'r7', followsUnapproved: true }],
+  ])('of a %s do not approve a %s that has replaced a waiting one', async (kind, field, status) => {
+    const specOf = async (verb: string) => (await runAction(build(kind, status), `holdfast-${verb}`))[0]?.resource.spec;
+    expect(await specOf('resume')).not.toHaveProperty(field);
+    expect(await specOf('abort')).toHaveProperty(field, 'r7');
+  });
+
   it.each([paused, canary(), build('ComputeNode'), build('Release')])(
     'of a $kind create valid Commands',
     async (object) => {

@@ -5,7 +5,7 @@ import type { StatusWait } from '../../../../crds/waiting.ts';
 import { warnAboutAbort } from '../../../client/commands/known-failure.ts';
 import { isAbortFaster, judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
-import { warnDespiteTrouble } from '../despite-trouble.ts';
+import { warnAboutSuccessor, warnDespiteTrouble } from '../despite-trouble.ts';
 
 /** `holdfast get` lists no commands for these: a hook needs nobody, and the other messages have their own hints. */
 const SKIP_PURPOSES: Partial<Record<string, string>> = {
@@ -41,12 +41,13 @@ export function listReleaseActions(release: Release): Action[] {
   if (verbs.includes('pause')) actions.push(FREEZE);
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
   actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
-  return warnDespiteTrouble(actions, release).map((action) => ({
+  const bound = warnDespiteTrouble(actions, release).map((action) => ({
     ...action,
     revision: spec.version,
     // A freeze is wanted all the more if the next stage has just begun.
     ...(action.verb !== 'pause' && { step, stage }),
   }));
+  return warnAboutSuccessor(bound, release);
 }
 
 function listRemedies({ actions }: ReleaseOutcome, { reason, verbs = [] }: StatusWait): Action[] {

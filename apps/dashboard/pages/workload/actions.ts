@@ -13,7 +13,7 @@ import {
 } from '../../../client/overview/rollout.ts';
 import { describeReleased } from '../../../client/workload/held-ordinals.ts';
 import type { Action } from '../../protocol/pages.ts';
-import { warnDespiteTrouble } from '../despite-trouble.ts';
+import { warnAboutSuccessor, warnDespiteTrouble } from '../despite-trouble.ts';
 
 const PAUSE: Action = {
   verb: 'pause',
@@ -28,7 +28,7 @@ export function listActions(rollout: Rollout): Action[] {
   const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
   // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.
   if (outcome.reason === NOT_OBSERVED.reason) return actions.filter(({ verb }) => verb === 'abort');
-  return warnDespiteTrouble(actions, rollout.workload);
+  return warnAboutSuccessor(warnDespiteTrouble(actions, rollout.workload), rollout.workload);
 }
 
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
