@@ -3,7 +3,6 @@ import { argoCdConfig } from '../../deploy/manifests/argocd/config.ts';
 import { toYaml } from '../client/yaml.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption } from './options.ts';
-import { printWarnings } from './output.ts';
 import { waitForStopSignal } from './server-process.ts';
 
 /** `holdfast argocd-watcher`: makes a newer commit take effect while a sync of Argo CD waits for a rollout. */
@@ -12,17 +11,19 @@ export function addArgoCdWatcherCommand(program: Command): void {
     .command('argocd-watcher')
     .description(
       "Watches Argo CD's Applications, and ends a sync that waits for a rollout once a commit supersedes it.",
-    );
+    )
+    .option('-A, --all-namespaces', 'in all namespaces');
   addNamespaceOption(addClusterOptions(command)).action(runWatcher);
 }
 
-async function runWatcher(flags: NamespaceFlags): Promise<void> {
+async function runWatcher(flags: NamespaceFlags & { allNamespaces?: true }): Promise<void> {
   const stopped = waitForStopSignal();
   const [{ createLog }, { ArgoCdWatcher }] = await Promise.all([
     import('../../workers/log.ts'),
     import('../../workers/argocd/watcher.ts'),
   ]);
-  await withCluster(flags, async (client, namespace) => {
+  await withCluster(flags, async (client, chosen) => {
+    const namespace = flags.allNamespaces ? undefined : chosen;
     const log = createLog('info', { namespace });
     const watcher = new ArgoCdWatcher(client, log);
     watcher.start(namespace);
@@ -41,10 +42,6 @@ Examples:
   holdfast argocd-config > patch.yaml
   kubectl patch configmap argocd-cm -n argocd --patch-file patch.yaml`;
 
-/** These health checks are what keeps a sync open during a canary. */
-const NEEDS_WATCHER =
-  'also set the chart value argoCd.namespace, or a revert can wait until the canary that it should stop has reached every pod';
-
 /** `holdfast argocd-config`: prints Argo CD's health checks and actions for Holdfast's kinds. */
 export function addArgoCdConfigCommand(program: Command): void {
   program
@@ -54,7 +51,6 @@ export function addArgoCdConfigCommand(program: Command): void {
     .addHelpText('after', HELP)
     .action(({ user }: { user: string }) => {
       process.stdout.write(toYaml({ data: argoCdConfig(user) }));
-      printWarnings([NEEDS_WATCHER]);
     });
 }
 

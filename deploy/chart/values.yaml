@@ -208,8 +208,10 @@ allocator:
   resources: {}
 
 argoCd:
-  # The namespace of Argo CD's Applications. If set, a pod ends syncs that wait for a rollout once a newer commit
-  # supersedes them. See docs/guides/argo-cd.md.
+  # In a cluster with Argo CD, a pod ends syncs that wait for a rollout once a newer commit supersedes them.
+  # See docs/guides/argo-cd.md.
+  watcher: true
+  # Limits the watcher to the Applications of this namespace. With `namespaces`, it runs only if this is set.
   namespace: ""
 
 # For the controller's pods. The requests suit 100 workloads with 1,000 pods in all. For more, see

@@ -6,7 +6,7 @@
  * The same goes for a member that waits for its Release. A sync timeout would also end the syncs of good canaries.
  *
  * This is a process of its own, because Argo CD often runs in another cluster, and whoever may patch an Application can deploy
- * anything. The chart starts it only on request: it cannot tell Argo CD's namespace, and would read every team's Applications.
+ * anything.
  */
 import type { Logger } from '../../activities/ports.ts';
 import { type Application, REFRESH_ANNOTATION } from '../../core/argocd/application.ts';
@@ -54,12 +54,13 @@ export class ArgoCdWatcher {
     this.#watches = new WatchGroup(client);
   }
 
-  start(namespace: string): void {
+  /** Without a namespace, it watches all. */
+  start(namespace?: string): void {
     this.#stopLoop = startLoop<Key>({
       log: this.#log,
       failureMessage: 'cannot end a superseded sync; retrying',
       list: () => [],
-      watch: ({ add }) => [this.#store.onChange(({ object }) => add({ namespace, name: object.metadata.name }))],
+      watch: ({ add }) => [this.#store.onChange(({ object: { metadata } }) => add({ namespace: metadata.namespace, name: metadata.name }))],
       reconcile: (ref, signal) => this.#intervene(ref, signal),
     });
     const onWatchError = (error: Error): void =>

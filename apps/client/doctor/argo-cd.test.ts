@@ -10,7 +10,7 @@ const podOf = (...args: string[]) => ({ template: { spec: { containers: [{ args 
 const web = (annotations = {}) => anObject('Deployment', 'default/web', { spec: podOf() }, { annotations });
 const watcher = (namespace: string, readyReplicas = 1) =>
   anObject('Deployment', 'operators/watcher', {
-    spec: podOf('argocd-watcher', `--namespace=${namespace}`),
+    spec: podOf('argocd-watcher', namespace ? `--namespace=${namespace}` : '--all-namespaces'),
     status: { readyReplicas },
   });
 const annotations = { 'argocd.argoproj.io/tracking-id': 'shop:tkex.tencent.com/GameDeployment:default/lobby' };
@@ -21,6 +21,7 @@ test.each([
   ['no Argo CD', [anObject('GameDeployment', 'default/lobby')], []],
   ['no watcher', [application('argocd')], [START]],
   ['a watcher', [application('argocd'), watcher('argocd')], [/^ok/]],
+  ['a watcher of all namespaces', [application('argocd'), watcher('')], [/^ok/]],
   ['a watcher of the wrong namespace', [application('argocd'), watcher('other')], [START]],
   [
     'a watcher without a pod',

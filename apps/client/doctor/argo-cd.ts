@@ -21,6 +21,7 @@ import { argsOf, ignoreForbidden, listAll } from './resources.ts';
 import { checkVisible } from './visible.ts';
 
 const COMMAND = 'argocd-watcher';
+const ALL = '*';
 
 /** A cluster in which Argo CD manages no rollout has no finding. */
 export async function checkArgoCd(context: DoctorContext): Promise<Finding[]> {
@@ -63,6 +64,7 @@ function watchedNamespaceOf({ metadata, spec }: Deployment): string | undefined 
   const args = spec.template.spec.containers
     .map(({ command, args }) => [...itemsOf(command), ...itemsOf(args)].map(String))
     .find((each) => each.includes(COMMAND));
+  if (args?.includes('--all-namespaces') || args?.includes('-A')) return ALL;
   return args && (flagValue(args, '--namespace') ?? flagValue(args, '-n') ?? metadata.namespace);
 }
 
@@ -73,7 +75,7 @@ function judgeWatchers(installation: Installation, withRollouts: Application[], 
   // The chart's value names one namespace, so it must not be taken from one that needs it.
   let chartNamespace = [...byNamespace.keys()].find((namespace) => watchers.has(namespace));
   const warnings = [...byNamespace].flatMap(([namespace, group]) => {
-    const own = watchers.get(namespace) ?? [];
+    const own = [namespace, ALL].flatMap((watched) => watchers.get(watched) ?? []);
     if (own.some(({ status }) => status?.readyReplicas)) return [];
     const names = listSome(group.map(({ metadata }) => metadata.name));
     const message = `No watcher runs for the Applications in ${namespace}, so a revert can wait for the canary that it should stop: ${names}`;

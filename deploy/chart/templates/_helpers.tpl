@@ -150,3 +150,9 @@ securityContext: {{ toJson $context }}
 {{- define "holdfast.lacksLookup" -}}
 {{- if not (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
 {{- end }}
+
+{{/* An installation for some namespaces gets no rights in the others unasked. */}}
+{{- define "holdfast.hasArgoCdWatcher" -}}
+{{- $isFound := and (.Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Application") (not .Values.namespaces) }}
+{{- if and (ne (toString (.Values.argoCd).watcher) "false") (or (.Values.argoCd).namespace $isFound) }}true{{ end }}
+{{- end }}

@@ -1,5 +1,8 @@
 {{- /* Needs no other template, so that a cluster that runs only Argo CD can apply it with `helm template --show-only`. */}}
-{{- with (.Values.argoCd).namespace }}
+{{- if include "holdfast.hasArgoCdWatcher" . }}
+{{- /* Under Argo CD, nothing tells the chart where the Applications are, and a Role in a missing namespace would fail the sync. */}}
+{{- $namespace := (.Values.argoCd).namespace }}
+{{- $role := ternary "ClusterRole" "Role" (empty $namespace) }}
 {{- $name := "holdfast-argocd-watcher" }}
 apiVersion: v1
 kind: ServiceAccount
@@ -53,23 +56,27 @@ spec:
   validationActions: [Deny]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
+kind: {{ $role }}
 metadata:
   name: {{ $name }}
+  {{- with $namespace }}
   namespace: {{ quote . }}
+  {{- end }}
   labels:
     {{- include "holdfast.labels" $ | nindent 4 }}
 rules:
   - { apiGroups: [argoproj.io], resources: [applications], verbs: [get, list, watch, patch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
+kind: {{ $role }}Binding
 metadata:
   name: {{ $name }}
+  {{- with $namespace }}
   namespace: {{ quote . }}
+  {{- end }}
   labels:
     {{- include "holdfast.labels" $ | nindent 4 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ $role }}, name: {{ $name }} }
 subjects:
   - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }} }
 ---
@@ -95,7 +102,7 @@ spec:
       containers:
         - name: watcher
           {{- include "holdfast.container" (merge (dict) $.Values.image (dict "tag" $.Chart.AppVersion)) | nindent 10 }}
-          args: [argocd-watcher, {{ printf "--namespace=%s" . | quote }}]
+          args: [argocd-watcher, {{ ternary "--all-namespaces" (printf "--namespace=%s" $namespace) (empty $namespace) | quote }}]
           resources: {{ include "holdfast.fixedResources" (list $ "20m" "128Mi" "1Gi") }}
 {{- include "holdfast.networkPolicy" (dict "root" $ "name" $name "component" "argocd-watcher") }}
 {{- end }}

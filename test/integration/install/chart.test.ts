@@ -218,6 +218,20 @@ describe('rendering', () => {
       expect(context).toEqual({ runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' }, ...ids });
   });
 
+  const ARGO_CD = ['--api-versions=argoproj.io/v1alpha1/Application'];
+  test.each([
+    ['does not run without Argo CD', {}, [], []],
+    ['runs where Argo CD is found', {}, ARGO_CD, ['ClusterRole', 'ClusterRoleBinding', '--all-namespaces']],
+    ['keeps to one namespace', { argoCd: { namespace: 'cd' } }, ARGO_CD, ['Role', 'RoleBinding', '--namespace=cd']],
+    ['can be turned off', { argoCd: { watcher: false } }, ARGO_CD, []],
+    ['does not run unasked for some namespaces', { namespaces: ['games'] }, ARGO_CD, []],
+  ])('the Argo CD watcher %s', async (_, values, flags, expected) => {
+    const objects = Object.values(await renderChart(cluster, { ...values, crds: { install: false } }, ...flags));
+    const own = objects.filter(({ metadata }) => metadata.name === 'holdfast-argocd-watcher');
+    const roles = own.map(({ kind }) => kind).filter((kind) => kind.includes('Role'));
+    expect([...roles, ...own.flatMap(({ spec }) => spec?.template?.spec.containers[0].args[1] ?? [])]).toEqual(expected);
+  });
+
   test.each(WITH_EVERY_POD)('allPods reaches every pod and container, and overrides nothing (%#)', async (values) => {
     const labels = { ...ALL_PODS.labels, 'app.kubernetes.io/component': 'other' };
     const objects = await renderChart(cluster, { ...values, allPods: { ...ALL_PODS, labels } });
@@ -305,10 +319,11 @@ if (IS_FULL)
       expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
     });
 
-    test('its notes ask for the watcher only in a cluster that has Argo CD', async ({ onTestFinished }) => {
+    test('its notes ask for the watcher only where it finds Argo CD and does not start one', async ({ onTestFinished }) => {
       const warns = async (values: object) =>
         (await upgrade(CHART, values, '--reuse-values', '--dry-run=server')).includes('argoCd.namespace is not set');
-      expect(await warns({})).toBe(false);
+      const namespaces = ['default'];
+      expect(await warns({ namespaces })).toBe(false);
       const name = 'applications.argoproj.io';
       const schema = { openAPIV3Schema: { type: 'object' } };
       await cluster.apply({
@@ -324,8 +339,9 @@ if (IS_FULL)
       });
       onTestFinished(async () => void (await cluster.kubectl('delete', `crd/${name}`)));
       await cluster.kubectl('wait', `crd/${name}`, '--for=condition=Established');
-      expect(await warns({})).toBe(true);
-      expect(await warns({ argoCd: { namespace: 'default' } })).toBe(false);
+      expect(await warns({})).toBe(false);
+      expect(await warns({ namespaces })).toBe(true);
+      expect(await warns({ namespaces, argoCd: { namespace: 'default' } })).toBe(false);
     });
 
     test("on the nodes' network, it needs the Pod Security level privileged", async () => {
