@@ -3,6 +3,7 @@
  * Sends no requests.
  */
 
+import { keepsProgram } from '../../core/pods/hot-patch/aborted-program.ts';
 import { withoutOffer } from '../../core/claims/offer.ts';
 import { mayCutOffPlayers, withPermitRecord } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
@@ -127,7 +128,7 @@ export function toImageChange(move: MoveOf<'patch-images'>, pod: Pod, context: P
   const { revisions, policy, workload, closesGate } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
   const mayCutOff = mayCutOffPlayers(permit) || undefined;
-  const isLoadOnly = isHot || workload.spec.updateStrategy?.type === 'HotPatchUpdate';
+  const isLoadOnly = isHot || keepsProgram(workload, revisions, pod, revision);
   const from = templateOf(revisions, revisionOf(pod));
   const to = { name: revision, template: templateOf(revisions, revision) };
   return { from, to, policy, isHot, isLoadOnly, hookAfter, mayCutOff, leavesGateOpen, closesGate };

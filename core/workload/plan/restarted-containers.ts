@@ -1,3 +1,4 @@
+import { keepsProgram } from '../../pods/hot-patch/aborted-program.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { getPendingPatch, isInBcsGracePeriod } from '../../pods/in-place/container-writes.ts';
@@ -27,7 +28,7 @@ export function listRestarts(
   if (diff === undefined || diff.kind === 'other' || isInBcsGracePeriod(pod)) return undefined;
   const { images = {}, restarts } = 'images' in diff ? diff : {};
   const unfinished = stage.stage === 'none' ? undefined : getPendingPatch(pod, input.nowMs);
-  const loaded = input.workload.spec.updateStrategy?.type === 'HotPatchUpdate' ? loadedContainerOf(pod) : undefined;
+  const loaded = keepsProgram(input.workload, input.revisions, pod, revision) ? loadedContainerOf(pod) : undefined;
   const forImages = [...Object.keys(images), ...(unfinished?.pending ?? [])].filter((name) => name !== loaded);
   return [...forImages, ...Object.keys({ ...restarts, ...unfinished?.restarts })];
 }

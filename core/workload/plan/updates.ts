@@ -22,7 +22,7 @@ import { buildRestartMove } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import { getContainersToModify } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
-import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
+import { isHotPatch, planHotPatch, staysInService, withProgramRequirement } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isWaitingForDigest, withAdmissionOutcome, withInputRequirements } from './new-inputs.ts';
 import { getIgnoredPatchBlockers } from './old-formats.ts';
@@ -63,6 +63,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
   };
   const podRules = [
     withSdkRequirement,
+    withProgramRequirement,
     withSidecarRequirement,
     withInputRequirements,
     withAdmissionOutcome,
