@@ -162,6 +162,7 @@ status:
     pauseStartTime: "2026-01-02T03:04:05Z"
     backgroundHookRun: background-world-65bb57b6b5-errors
     currentStepHookRun: canary-world-65bb57b6b5-step2-drained
+    followsUnapproved: true
     stepEvents:
       - { step: 1, event: skip, time: "2026-01-02T03:04:05Z", by: ana, commandUid: 7f3a, afterFailure: true }
   release: { name: shards, gate: Waiting, waitsForPlayers: true, withdrawn: true, deletionTime: "2026-01-02T03:04:05Z" }

@@ -102,6 +102,7 @@ status:
   skipped: ["cluster:eu"]
   freeze: { time: "2026-01-02T03:04:05Z", message: Paused by ana }
   abort: { time: "2026-01-02T03:04:05Z", message: Requested by ana, requested: true, delivered: true }
+  followsUnapproved: true
   promoted: true
   commandFailure: { member: gamedeployment/test-1, message: Forbidden, retryTime: "2026-01-02T03:04:05Z" }
   hookRuns: 1
