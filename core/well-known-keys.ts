@@ -122,3 +122,6 @@ export const REMOVAL_TAINTS: readonly string[] = [
 ];
 /** AKS sets this on each of its nodes. */
 export const AKS_NODE_LABEL = 'kubernetes.azure.com/cluster';
+
+/** On a game workload: the ConfigMaps that belong to no revision, separated by commas, or `*`. */
+export const LIVE_CONFIG_MAPS_ANNOTATION = 'holdfast.dev/live-config-maps';

@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { count } from './primitives.ts';
 
-const MAX_CONFIG_MAPS = 16;
+export const MAX_CONFIG_MAPS = 16;
+export const MAX_IMPLICIT_CONFIG_MAPS = 64;
 /** A ConfigMap that never stops changing must not hold up the template for good. */
 export const MAX_SETTLE_SECONDS = 60;
 
@@ -40,6 +41,13 @@ const sourceSchema = z.object({
       to: hash.describe('Hash of the earlier content.'),
       from: hash.optional().describe("Hash of the ConfigMap's content at the rollback. Absent if it did not exist."),
       generation: count.describe("The workload's generation before the rollback, which identifies it."),
+      podSpec: z
+        .string()
+        .max(16)
+        .optional()
+        .describe(
+          'Set if the entry exists only for the rollback, which then also ends once the pod spec no longer has this hash.',
+        ),
     })
     .optional()
     .describe('Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.'),
@@ -70,6 +78,11 @@ const contentSchema = z.object({
 export const configStatusSchema = z.object({
   specHash: z.string().max(16).describe('Identifies the spec for which the ConfigMaps were read.'),
   contents: z.array(contentSchema).max(MAX_CONFIG_MAPS).describe('One entry for each of `spec.config`.'),
+  implicit: z
+    .array(contentSchema)
+    .max(MAX_IMPLICIT_CONFIG_MAPS)
+    .optional()
+    .describe("The template's other ConfigMaps that belong to the revision, because of canary steps or a Release."),
   problem: z.string().max(2048).optional().describe('Why a ConfigMap cannot be used.'),
   isChanging: z
     .boolean()

@@ -262,7 +262,7 @@ export const workloadStatusFields = {
     .optional()
     .describe('Hash of the canary steps that `currentStepIndex` refers to.'),
   canary: canaryStatusSchema.optional().describe('State of the canary rollout.'),
-  config: configStatusSchema.optional().describe('The contents of the ConfigMaps in `spec.config`.'),
+  config: configStatusSchema.optional().describe('The contents of the ConfigMaps that belong to the revision.'),
   prewarm: prewarmStatusSchema
     .optional()
     .describe('Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.'),

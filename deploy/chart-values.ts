@@ -180,7 +180,12 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   admission: admission.partial().optional(),
   dashboard: dashboard.partial().optional(),
   allocator: allocator.partial().optional(),
-  argoCd: z.strictObject({ watcher: z.boolean().optional(), namespace: text.regex(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/).optional() }).optional(),
+  argoCd: z
+    .strictObject({
+      watcher: z.boolean().optional(),
+      namespace: text.regex(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/).optional(),
+    })
+    .optional(),
   deployments: z
     .strictObject({
       mode: z.enum(['none', 'opt-in', 'replace']),

@@ -1,7 +1,7 @@
 /** Creates and rewrites a pod's own copies of its ConfigMaps. See docs/write-protocol.md. */
 
 import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
-import { contentsOf } from '../../core/config-maps/template.ts';
+import { slotsOf } from '../../core/config-maps/template.ts';
 import { buildFence } from '../../core/pods/in-place/patches.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { shortHash } from '../../core/util/hash.ts';
@@ -27,10 +27,10 @@ async function forEachCopy(
   { pod, template, slots }: { pod: Pod; template: PodTemplateSpec; slots?: number[] },
   write: (name: string, snapshot: ConfigMap) => Promise<Failure>,
 ): Promise<Failure> {
-  const contents = contentsOf(template);
-  const copies = [...listOwnCopies(pod)].filter(([slot]) => slot in contents && (slots?.includes(slot) ?? true));
+  const contents = slotsOf(template);
+  const copies = [...listOwnCopies(pod)].filter(([slot]) => contents.has(slot) && (slots?.includes(slot) ?? true));
   for (const [slot, name] of copies) {
-    const { configMap, hash = '' } = contents[slot]!;
+    const { configMap, hash = '' } = contents.get(slot)!;
     const refuse = (cause: string): Failure => ({
       result: 'refused',
       message: `The copy of ConfigMap ${configMap} cannot be written: ${cause}`,

@@ -1,5 +1,7 @@
 /** Reads a workload's ConfigMaps, and writes `status.config`. */
+
 import { listNamesToRead, type Reading, resolveConfig } from '../../core/config-maps/resolve.ts';
+import { listStatusContents } from '../../core/config-maps/sources.ts';
 import { contentsOf } from '../../core/config-maps/template.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { withAttention } from '../../core/workload/status/attention.ts';
@@ -52,9 +54,9 @@ export async function readConfig(
   const recordedHashes = new Set(revisions.flatMap(({ template }) => contentsOf(template)).map(({ hash }) => hash));
   const config = resolveConfig(workload, { readings, recordedHashes });
   const store = async (): Promise<ConfigStatus> => {
-    for (const { configMap } of config.contents.filter(({ hash, isRolledBack }) => hash && !isRolledBack))
-      await storeSnapshot(client, objects.get(configMap)!, workload, signal).catch((error: unknown) =>
-        readings.set(configMap, toRefusal(error, 'store its snapshot')),
+    for (const { configMap } of listStatusContents(config).filter(({ hash, isRolledBack }) => hash && !isRolledBack))
+      await storeSnapshot(client, objects.get(configMap) ?? { metadata: { name: configMap } }, workload, signal).catch(
+        (error: unknown) => readings.set(configMap, toRefusal(error, 'store its snapshot')),
       );
     return resolveConfig(workload, { readings, recordedHashes });
   };

@@ -3,11 +3,11 @@
  * Sends no requests.
  */
 
-import { keepsProgram } from '../../core/pods/hot-patch/aborted-program.ts';
 import { withoutOffer } from '../../core/claims/offer.ts';
 import { mayCutOffPlayers, withPermitRecord } from '../../core/game-stop/last-check.ts';
 import { getLifecycleHook } from '../../core/hooks/lifecycle.ts';
 import { FORGET_HOOKED_GAME, recordHookedGame } from '../../core/pods/hooked-game.ts';
+import { keepsProgram } from '../../core/pods/hot-patch/aborted-program.ts';
 import { type ImageChange, type InPlacePolicy, planNextStep } from '../../core/pods/in-place/next-step.ts';
 import {
   buildFence,

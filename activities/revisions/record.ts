@@ -3,7 +3,7 @@
  * truncates the history, and validates the template with a dry run. Changes no pods.
  */
 
-import { withRevisionTemplate } from '../../core/config-maps/template.ts';
+import { implicitContentsOf, recordImplicit, withRevisionTemplate } from '../../core/config-maps/template.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import {
   findEqualRevision,
@@ -18,7 +18,6 @@ import { isRevisionName } from '../../core/util/label-syntax.ts';
 import { recordedGeneration } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
@@ -98,16 +97,13 @@ async function ensureRevision(context: RecordContext): Promise<Recorded> {
   const equal = findEqualRevision(revisions, workload.spec.template, namesInUse, workload.status);
   const existing = owned.find(({ metadata }) => metadata.name === equal?.name);
   if (existing === undefined) return create(context, owned);
-  if (isRecorded(revisions, equal)) return { object: existing, all: owned, collisions };
-  const renumbered = await renumber(ports.client, existing, nextRevisionNumber(owned), signal);
-  return { object: renumbered, all: [...owned.filter((other) => other !== existing), renumbered], collisions };
-}
-
-/** When the spec returns to an earlier template, its revision keeps its name and becomes the newest. */
-async function renumber(client: KubernetesClient, existing: ControllerRevision, revision: number, signal: AbortSignal) {
-  return await client.patch(controllerRevisions, existing.metadata, mergePatch(existing.metadata, { revision }), {
-    signal,
-  });
+  if (isRecorded(revisions, equal, workload.spec.template)) return { object: existing, all: owned, collisions };
+  // When the spec returns to an earlier template, its revision keeps its name and becomes the newest.
+  const revision = isRecorded(revisions, equal) ? existing.revision : nextRevisionNumber(owned);
+  const annotations = recordImplicit(workload.spec.template, implicitContentsOf(workload.spec.template));
+  const patch = mergePatch(existing.metadata, { revision, ...(annotations && { metadata: { annotations } }) });
+  const patched = await ports.client.patch(controllerRevisions, existing.metadata, patch, { signal });
+  return { object: patched, all: [...owned.filter((other) => other !== existing), patched], collisions };
 }
 
 async function create(context: RecordContext, owned: ControllerRevision[]): Promise<Recorded> {
@@ -144,7 +140,8 @@ async function awaitStore({ ports, workload, namesInUse, signal }: RecordContext
   const { controllerRevisions: store } = ports.stores;
   const isCached = () => {
     const revisions = toRevisions([...listControlled(store, workload)]);
-    return isRecorded(revisions, findEqualRevision(revisions, workload.spec.template, namesInUse, workload.status));
+    const { template } = workload.spec;
+    return isRecorded(revisions, findEqualRevision(revisions, template, namesInUse, workload.status), template);
   };
   const isDone = () => isCached() || !store.in(workload.metadata.namespace).isFresh();
   await store.waitFor(isDone, { timeoutMs: FENCE_WAIT_MS, signal });

@@ -36,8 +36,7 @@ export async function readRevisionSources(
   const isRead = (workload = store.get(request.key)): boolean => workload === undefined || !isConfigUnread(workload);
   if (!isRead()) await store.waitFor(() => isRead(), { timeoutMs: CONFIG_WAIT_MS, signal });
   const sources = await readSources(ports, request, isLocal);
-  if (sources && !isRead(sources.workload))
-    throw new NotYetError('The ConfigMaps of spec.config have not been read yet.');
+  if (sources && !isRead(sources.workload)) throw new NotYetError("The workload's ConfigMaps have not been read yet.");
   return sources;
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
+import { isConfigUnread, revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { shouldOrphanPod } from '../../core/pods/adoption.ts';
 import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import {
@@ -277,7 +278,7 @@ function buildObservedState(
     issued,
     fence,
     asOfMs,
-    isRecorded: isRecorded(revisions, update),
+    isRecorded: isRecorded(revisions, update, isConfigUnread(workload) ? undefined : revisionTemplateOf(workload)),
     blockers: terminating === null ? [] : [terminating],
   };
 }

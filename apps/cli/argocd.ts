@@ -24,7 +24,7 @@ async function runWatcher(flags: NamespaceFlags & { allNamespaces?: true }): Pro
   ]);
   await withCluster(flags, async (client, chosen) => {
     const namespace = flags.allNamespaces ? undefined : chosen;
-    const log = createLog('info', { namespace });
+    const log = createLog('info', { namespace: namespace ?? '*' });
     const watcher = new ArgoCdWatcher(client, log);
     watcher.start(namespace);
     log.info('holdfast argocd-watcher has started');

@@ -39,7 +39,7 @@ Examples:
   holdfast history gd/lobby -o json              print JSON, including the step log of each rollout
   holdfast history release/shards                list the versions of a Release, and its log
 
-CONFIG names each ConfigMap of spec.config with the hash of its content.
+CONFIG names each ConfigMap of the revision with the hash of its content.
 CHANGE-CAUSE is the workload's annotation kubernetes.io/change-cause. Set it with each edit of the template, or just after.
 VERIFIED USER is the Kubernetes user who created the Command. BY comes from the step log, and any client of Temporal can set it.
 A Deployment stores no step log, and no outcome of a rollout that Holdfast did not run.

@@ -2,7 +2,7 @@
 import type { ConfigMap, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { truncateList } from '../util/truncate.ts';
 import { type ContentChange, compareKeys, type KeyChanges, listContentChanges } from './keys.ts';
-import type { Content } from './template.ts';
+import { type Content, isImplicit } from './template.ts';
 
 export interface ConfigChange extends ContentChange {
   /** Absent unless both contents were read. */
@@ -28,8 +28,9 @@ export function describeConfigChange(
   maxKeys: number,
 ): string {
   const name = `ConfigMap ${format((after ?? before)?.configMap ?? '')}`;
-  if (before === undefined) return `${name}: added to spec.config`;
-  if (after === undefined) return `${name}: removed from spec.config`;
+  const place = isImplicit((after ?? before)!) ? 'the template' : 'spec.config';
+  if (before === undefined) return `${name}: added to ${place}`;
+  if (after === undefined) return `${name}: removed from ${place}`;
   const subject = before.configMap === after.configMap ? name : `${name} (was ${format(before.configMap)})`;
   if (after.hash === undefined) return `${subject}: missing or unusable`;
   if (before.hash === undefined) return `${subject}: was missing or unusable`;

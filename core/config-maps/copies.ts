@@ -13,7 +13,7 @@ import type {
 } from '../../crds/kubernetes.ts';
 import { resolveReplicas, updatesInPlace } from '../kinds.ts';
 import { listConfigMapNames, renameConfigMaps } from './references.ts';
-import { type Content, contentsOf } from './template.ts';
+import { type Content, contentsOf, implicitContentsOf, isImplicit, slotsOf } from './template.ts';
 
 /** `snapshot` or `pod`. Holdfast writes no ConfigMap without it. */
 export const COPY_LABEL = 'holdfast.dev/config-copy';
@@ -38,24 +38,38 @@ export function listOwnCopies({ metadata, spec }: Pod): Map<number, string> {
 }
 
 /** The template's spec, with each versioned ConfigMap under the name that `nameOf` gives it. */
-export function renameSlots(template: PodTemplateSpec, nameOf: (content: Content, slot: number) => string): PodSpec {
-  const names = new Map(contentsOf(template).map((content, slot) => [content.configMap, nameOf(content, slot)]));
+export function renameSlots(
+  template: PodTemplateSpec,
+  nameOf: (content: Content, slot: number) => string | undefined,
+): PodSpec {
+  const names = new Map([...slotsOf(template)].map(([slot, content]) => [content.configMap, nameOf(content, slot)]));
   return names.size === 0 ? template.spec : renameConfigMaps(template.spec, (name) => names.get(name));
 }
 
-/** Makes a pod with its own copies comparable with one that has none. */
-export function withSnapshots(pod: Pod): Pod {
-  const contents = contentsOf(pod);
-  if (contents.length === 0) return pod;
-  const names = new Map(
-    [...listOwnCopies(pod)].map(([slot, name]) => [name, snapshotName(contents[slot]?.hash ?? '')]),
-  );
-  return { ...pod, spec: renameConfigMaps(pod.spec, (name) => names.get(name)) };
+/** Makes pods of `template` comparable, whether they have their own copies, or are older than its implicit contents. */
+export function withSnapshots(pod: Pod, template: PodTemplateSpec): Pod {
+  const contents = slotsOf(pod);
+  const names = new Map([
+    ...implicitContentsOf(template).map(({ configMap, hash }) => [configMap, hash ?? ''] as const),
+    ...[...listOwnCopies(pod)].flatMap(([slot, name]) =>
+      contents.has(slot) ? [[name, contents.get(slot)?.hash ?? ''] as const] : [],
+    ),
+  ]);
+  if (names.size === 0) return pod;
+  return {
+    ...pod,
+    spec: renameConfigMaps(pod.spec, (name) => (names.has(name) ? snapshotName(names.get(name)!) : undefined)),
+  };
 }
 
+/** The kubelet reloads mounted files under every update type, so an implicit ConfigMap must do that too. */
+export const needsOwnCopy = (workload: GameWorkload, content: Content): boolean =>
+  updatesInPlace(workload) || (isImplicit(content) && content.reload === true);
+
 /** The storage that own copies would take. 0 if the pods are recreated anyway. */
-export function countCopyBytes({ kind, spec, status }: GameWorkload, contents: readonly Content[]): number {
-  if (!updatesInPlace({ spec })) return 0;
+export function countCopyBytes(workload: GameWorkload, all: readonly Content[]): number {
+  const { kind, spec, status } = workload;
+  const contents = all.filter((content) => needsOwnCopy(workload, content));
   const claimed = kind === 'GameDeployment' ? (status?.fleet?.claimed ?? 0) : 0;
   // An empty ConfigMap still needs a copy, to which a key can be added.
   const bytes = contents.reduce((sum, content) => sum + (content.bytes || 1), 0);

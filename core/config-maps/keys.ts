@@ -1,15 +1,25 @@
 /** Compares the contents of two revisions by key. The result has no values, so it may enter a workflow's history. */
 import type { ConfigMap, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { type Content, contentsOf } from './template.ts';
+import { listConfigMapNames } from './references.ts';
+import { type Content, contentsOf, isImplicit } from './template.ts';
 
 export interface ContentChange {
   before?: Content;
   after?: Content;
 }
 
+/** Leaves out an implicit ConfigMap that the pods of `other` read as it is. */
+const listComparable = (template: PodTemplateSpec, other: PodTemplateSpec): Content[] =>
+  contentsOf(template).filter(
+    (content) =>
+      !isImplicit(content) ||
+      !listConfigMapNames(other.spec).includes(content.configMap) ||
+      contentsOf(other).some(({ configMap }) => configMap === content.configMap),
+  );
+
 /** Pairs the contents by name, and those of renamed ConfigMaps in order. Leaves out the equal ones. */
 export function listContentChanges(from: PodTemplateSpec, to: PodTemplateSpec): ContentChange[] {
-  const [old, now] = [contentsOf(from), contentsOf(to)];
+  const [old, now] = [listComparable(from, to), listComparable(to, from)];
   const findIn = (all: Content[], { configMap }: Content) => all.find((other) => other.configMap === configMap);
   const unpaired = old.filter((content) => !findIn(now, content));
   const pairs: ContentChange[] = now.map((after) => ({ before: findIn(old, after) ?? unpaired.shift(), after }));

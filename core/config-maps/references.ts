@@ -23,6 +23,9 @@ export const listConfigMapNames = (spec: PodSpec): string[] => [
   ...new Set(allReferences(fieldsOf(spec)).map(({ name }) => String(name))),
 ];
 
+export const isOptional = (spec: PodSpec, configMap: string): boolean =>
+  allReferences(spec).every(({ name, optional }) => name !== configMap || optional === true);
+
 /** The kubelet mounts a new directory for a missing key, and that stays in the pod even if the key returns. */
 function listSubPaths(
   { volumes, initContainers, containers }: PodSpec,
@@ -68,3 +71,8 @@ export function findConfigUse(spec: PodSpec, container: Container, configMap: st
   if (mounts.length === 0) return undefined;
   return mounts.some(({ subPath, subPathExpr }) => subPath || subPathExpr) ? 'subPath' : 'files';
 }
+
+export const isMountedAsFiles = (spec: PodSpec, configMap: string): boolean =>
+  [spec.initContainers, spec.containers]
+    .flatMap(objectsOf)
+    .some((container) => findConfigUse(spec, container as Container, configMap) === 'files');

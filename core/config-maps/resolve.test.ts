@@ -13,7 +13,7 @@ const content = (hash: string, bytes = 10) => ({ hash, bytes, keys: ['mode'] });
 
 function resolve(spec: object, live: Reading, config?: ConfigStatus): ConfigStatus {
   const workload = { ...aWorkload({ template, config: [RULES], ...spec }), status: { config } };
-  const readings = new Map([
+  const readings = new Map<string, Reading>([
     ['rules', live],
     [snapshotName('old'), content('old')],
   ]);

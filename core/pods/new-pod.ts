@@ -6,7 +6,7 @@ import { API_VERSION, PROTECTED_LABEL } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload, WorkloadOrGuard } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
+import { needsOwnCopy, ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import {
   GAME_SERVER_LABEL,
@@ -65,8 +65,10 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string,
   const finalizers = template.metadata?.finalizers;
   if (Array.isArray(finalizers)) metadata.finalizers = finalizers.filter((item) => typeof item === 'string');
   const spec = structuredClone(
-    renameSlots(template, ({ hash = '' }, slot) =>
-      copyId === undefined ? snapshotName(hash) : ownCopyName(name, copyId, slot),
+    renameSlots(template, (content, slot) =>
+      copyId !== undefined && needsOwnCopy(workload, content)
+        ? ownCopyName(name, copyId, slot)
+        : snapshotName(content.hash ?? ''),
     ),
   );
   return withReadinessGate(workload, {

@@ -5,6 +5,7 @@ import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
+import { listStatusContents } from '../config-maps/sources.ts';
 import { findNewReplicaSet } from '../deployment/find-new-replica-set.ts';
 import { hasCanaryAnnotation, isPausedByUser } from '../deployment/forms.ts';
 import { findHeldStable } from '../deployment/held.ts';
@@ -51,7 +52,9 @@ function listImages(object: MemberObject): string[] {
 }
 
 const listContents = (object: MemberObject): Member['contents'] =>
-  object.kind === 'ComputeNode' || object.kind === 'Deployment' ? undefined : object.status?.config?.contents;
+  object.kind === 'ComputeNode' || object.kind === 'Deployment'
+    ? undefined
+    : object.status?.config && listStatusContents(object.status.config);
 
 function judge({ object, replicaSets, lastCommand }: MemberObjects): Judgment {
   if (object.kind === 'ComputeNode') return judgeVm(object, lastCommand);

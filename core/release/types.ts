@@ -47,7 +47,7 @@ export interface Member extends Judgment {
   createdAtMs: number;
   /** Those of its pod template. */
   images: string[];
-  /** Those of its `spec.config`. */
+  /** The ConfigMaps of its revision. */
   contents?: Content[];
   labels: Record<string, string>;
   version: string | undefined;

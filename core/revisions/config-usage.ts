@@ -3,7 +3,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { listOwnCopies, snapshotName } from '../config-maps/copies.ts';
 import { listConfigMapNames } from '../config-maps/references.ts';
-import { type Content, contentsOf } from '../config-maps/template.ts';
+import { listStatusContents } from '../config-maps/sources.ts';
+import { type Content, contentsOf, slotsOf } from '../config-maps/template.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../util/ownership.ts';
 import { templateOf } from './revisions.ts';
@@ -27,16 +28,18 @@ const toSnapshotUses = (contents: readonly Content[]): Use[] =>
   contents.flatMap((content) => (content.hash === undefined ? [] : { name: snapshotName(content.hash), content }));
 
 function listPodUses(pod: Pod): Use[] {
-  const contents = isTerminating(pod) ? [] : contentsOf(pod);
-  const own = [...listOwnCopies(pod)].map(([slot, name]): Use => ({ name, content: contents[slot], isOwnCopy: true }));
+  const contents = slotsOf(isTerminating(pod) ? {} : pod);
+  const own = [...listOwnCopies(pod)].map(
+    ([slot, name]): Use => ({ name, content: contents.get(slot), isOwnCopy: true }),
+  );
   const shared = listConfigMapNames(pod.spec).filter((name) => name.startsWith(snapshotName('')));
-  return [...own, ...shared.map((name) => ({ name })), ...toSnapshotUses(contents)];
+  return [...own, ...shared.map((name) => ({ name })), ...toSnapshotUses([...contents.values()])];
 }
 
 const listRevisionUses = (revision: ControllerRevision): Use[] =>
   toSnapshotUses(contentsOf(templateOf(revision) ?? {}));
 
-const listWorkloadUses = ({ status }: GameWorkload): Use[] => toSnapshotUses(status?.config?.contents ?? []);
+const listWorkloadUses = ({ status }: GameWorkload): Use[] => toSnapshotUses(listStatusContents(status?.config));
 
 const useCache = new WeakMap<KubernetesObject, Use[]>();
 

@@ -8,6 +8,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { withSnapshots } from '../config-maps/copies.ts';
+import { implicitContentsOf, withoutImplicit } from '../config-maps/template.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { hasAgonesSdk, withoutSdkProgram, withProbesOutsideMesh } from '../pods/agones-sdk.ts';
 import { findFleetChange } from '../pods/declared-values.ts';
@@ -43,18 +44,23 @@ export function conflictsWithRevision(workload: GameWorkload, revision: Revision
   const expected = toComparableSpec(
     workload,
     withHostPorts(newPod(workload, revision, pod.metadata.name), getHostPorts(pod)),
+    revision.template,
   );
-  return !hasMetadataOf(revision.template, pod) || !isSubset(expected, toComparableSpec(workload, pod));
+  return (
+    !hasMetadataOf(revision.template, pod) || !isSubset(expected, toComparableSpec(workload, pod, revision.template))
+  );
 }
 
 /** Whether the pod equals `dryRunPod`, the API server's response to a dry run of the current template. */
 export function matchesDryRunPod(workload: GameWorkload, dryRunPod: Pod, pod: Pod): boolean {
   const serialize = (candidate: Pod) =>
-    canonicalJson(withSortedVariables(withPodDefaults(toComparableSpec(workload, candidate))));
+    canonicalJson(withSortedVariables(withPodDefaults(toComparableSpec(workload, candidate, workload.spec.template))));
   return hasMetadataOf(workload.spec.template, pod) && serialize(dryRunPod) === serialize(pod);
 }
 
-function hasMetadataOf({ metadata }: PodTemplateSpec, pod: Pod): boolean {
+function hasMetadataOf(template: PodTemplateSpec, pod: Pod): boolean {
+  // A pod that reads the user's ConfigMaps may be older than the implicit contents.
+  const { metadata } = implicitContentsOf(pod).length > 0 ? template : withoutImplicit(template);
   if (findFleetChange({ metadata }, pod) !== undefined) return false;
   const [expected, actual] = [metadata?.annotations, pod.metadata.annotations].map((annotations = {}) => {
     if (hasAgonesSdk(pod)) return withProbesOutsideMesh(annotations);
@@ -74,8 +80,10 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
   expected.name === fieldsOf(actual).name && isSubset(expected, actual);
 
 /** Removes the fields that differ between pods of the same template. */
-function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
-  const comparable = withoutInitVariables(withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod)))));
+function toComparableSpec(workload: GameWorkload, pod: Pod, template: PodTemplateSpec): Fields {
+  const comparable = withoutInitVariables(
+    withoutSdkProgram(withLoadedImage(withoutPins(withSnapshots(pod, template)))),
+  );
   const spec = withoutHostPorts(withoutLoaderProgram(comparable.spec), pod);
   // Pods of 0.8.0 and of BCS lack the grace period that Holdfast adds.
   const isAdded = spec[GRACE] === SAVE_GRACE_SECONDS && !workload.spec.template.spec[GRACE];

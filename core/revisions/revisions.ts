@@ -7,7 +7,14 @@ import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PlayersSpec } from '../../crds/players.ts';
 import type { Cause } from '../cause.ts';
-import { isConfigUnread, revisionTemplateOf } from '../config-maps/template.ts';
+import {
+  implicitContentsOf,
+  isConfigUnread,
+  recordImplicit,
+  revisionTemplateOf,
+  withAnnotations,
+  withoutImplicit,
+} from '../config-maps/template.ts';
 import { queryAnnotation } from '../players/recorded-query.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate, equalTemplates } from '../pods/normalize-template.ts';
@@ -57,7 +64,9 @@ function readTemplate(revision: ControllerRevision): PodTemplateSpec | null {
   const template = fieldsOf(fieldsOf(parseData(revision.data)).spec).template;
   if (!isFields(template) || !isFields(template.spec) || !Array.isArray(template.spec.containers)) return null;
   const { $patch: _directive, ...rest } = template;
-  return rest as Fields & PodTemplateSpec;
+  const recorded = rest as Fields & PodTemplateSpec;
+  const implicit = recordImplicit(recorded, implicitContentsOf(revision));
+  return implicit ? withAnnotations(recorded, implicit) : recorded;
 }
 
 function parseData(data: unknown): unknown {
@@ -87,6 +96,12 @@ const byNumber = (left: Revision, right: Revision) => left.number - right.number
 const byAge = (left: RecordedRevision, right: RecordedRevision) =>
   left.createdAt === right.createdAt ? (left.name < right.name ? -1 : 1) : left.createdAt < right.createdAt ? -1 : 1;
 
+/** Whether `other` has each implicit content of `template`. */
+const isCoveredBy = (template: PodTemplateSpec, other: PodTemplateSpec): boolean =>
+  implicitContentsOf(template).every(({ configMap, hash }) =>
+    implicitContentsOf(other).some((each) => each.configMap === configMap && each.hash === hash),
+  );
+
 /**
  * Finds the revision whose template equals `template`, or else has its variables in another order. If several do, the order of preference is:
  * 1. The newest revision, so that no pod is updated when a new version starts to treat two revisions as equal.
@@ -94,6 +109,8 @@ const byAge = (left: RecordedRevision, right: RecordedRevision) =>
  * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
  *    A finalizer can keep it for days, and a new name would start a rollout.
  * While the rollout in `status` holds restarts back, a restart of its target is that target.
+ * A revision that only lacks implicit contents is equal, and then adopts them. So neither an upgrade nor new canary steps
+ * start a rollout. An old one adopts nothing if its template has had contents, or an edit could pass for a rollback.
  * Observing and recording must both use this function, or they could disagree and loop.
  */
 export function findEqualRevision<R extends RecordedRevision>(
@@ -104,7 +121,13 @@ export function findEqualRevision<R extends RecordedRevision>(
 ): R | null {
   const newest = findNewestActive(revisions);
   const find = (isEqual: typeof equalTemplates): R | undefined => {
-    const equal = revisions.filter((revision) => isEqual(revision.template, template));
+    const same = revisions.filter((revision) => isEqual(withoutImplicit(revision.template), withoutImplicit(template)));
+    const isFirst = same.every((revision) => implicitContentsOf(revision.template).length === 0);
+    const equal = same.filter(
+      (revision) =>
+        isCoveredBy(revision.template, template) &&
+        (revision === newest || isFirst || isCoveredBy(template, revision.template)),
+    );
     const [oldest] = equal.filter(isActive).sort(byAge);
     return equal.find((revision) => revision === newest) ?? oldest ?? equal.find(({ name }) => referenced.has(name));
   };
@@ -112,7 +135,10 @@ export function findEqualRevision<R extends RecordedRevision>(
   const equal = find(equalTemplates) ?? find(equalGameTemplates) ?? null;
   if (findRestartHold(status) === undefined || (equal && equal.name === status?.currentRevision)) return equal;
   const held = revisions.find(({ name }) => name === status?.updateRevision);
-  return held && equalGameTemplates(versionOf(held.template), versionOf(template)) ? held : equal;
+  if (held === undefined || !isCoveredBy(held.template, template)) return equal;
+  return equalGameTemplates(versionOf(withoutImplicit(held.template)), versionOf(withoutImplicit(template)))
+    ? held
+    : equal;
 }
 
 /** Until the ConfigMaps have been read for an edited spec, the workload stays with the revision that it had. */
@@ -132,11 +158,19 @@ const findNewestActive = <R extends RecordedRevision>(revisions: R[]): R | undef
   revisions.filter(isActive).sort(byNumber).at(-1);
 
 /**
- * Whether the revision exists and is the newest. An older revision that is reused must be renumbered first. A
+ * Whether the revision exists, is the newest, and has the implicit contents of `template`.
+ * An older revision that is reused must be renumbered first. A
  * terminating revision counts as recorded: it cannot become the newest, so waiting for that would never end.
  */
-export const isRecorded = (revisions: RecordedRevision[], revision: RecordedRevision | null): boolean =>
-  revision !== null && (!isActive(revision) || findNewestActive(revisions)?.name === revision.name);
+export const isRecorded = (
+  revisions: RecordedRevision[],
+  revision: RecordedRevision | null,
+  template?: PodTemplateSpec,
+): boolean =>
+  revision !== null &&
+  (!isActive(revision) ||
+    (findNewestActive(revisions)?.name === revision.name &&
+      (template === undefined || isCoveredBy(template, revision.template))));
 
 /** The names of the revisions that the workload references: the stable revision and those in its status. */
 export function getReferencedRevisionNames(
@@ -237,11 +271,12 @@ export function newControllerRevision(workload: Templated, number: number, name:
         ...revisionAnnotations(workload.metadata.annotations),
         [REVISION_KIND_ANNOTATION]: workload.kind ?? '',
         ...queryAnnotation(workload.spec.players),
+        ...recordImplicit(template, implicitContentsOf(template)),
       },
       ownerReferences: [buildOwnerReference(workload, owner, uid)],
     },
     revision: number,
-    data: { spec: { template: { $patch: 'replace', ...template } } },
+    data: { spec: { template: { $patch: 'replace', ...withoutImplicit(template) } } },
   };
 }
 

@@ -4,7 +4,8 @@ import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts
 import { describeEditors, type FieldPath, findEditors } from '../audit/editors.ts';
 import { findChangedFields, formatPath } from '../audit/field-changes.ts';
 import { quote, toSummary } from '../audit/text.ts';
-import { type Configured, revisionTemplateOf, toWrittenTemplate } from '../config-maps/template.ts';
+import type { Configured } from '../config-maps/sources.ts';
+import { revisionTemplateOf, toWrittenTemplate } from '../config-maps/template.ts';
 import { initContainersOf } from '../pods/containers.ts';
 import { findFleetChange } from '../pods/declared-values.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';

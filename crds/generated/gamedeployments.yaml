@@ -957,6 +957,10 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             format: int32
+                          podSpec:
+                            description: Set if the entry exists only for the rollback, which then also ends once the pod spec no longer has this hash.
+                            type: string
+                            maxLength: 16
                 scaleStrategy:
                   description: Controls the initial creation of pods and the deletion of specific pods.
                   type: object
@@ -1840,7 +1844,7 @@ spec:
                             description: True if a hook had failed, or a canary pod had crashed.
                             type: boolean
                 config:
-                  description: The contents of the ConfigMaps in `spec.config`.
+                  description: The contents of the ConfigMaps that belong to the revision.
                   type: object
                   required:
                     - specHash
@@ -1854,6 +1858,43 @@ spec:
                       maxItems: 16
                       type: array
                       description: One entry for each of `spec.config`.
+                      items:
+                        type: object
+                        required:
+                          - configMap
+                        properties:
+                          configMap:
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Name of a ConfigMap in the workload's namespace, which the template uses.
+                          reload:
+                            description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
+                            type: boolean
+                          hash:
+                            description: Hash of the content that `updateRevision` gets. Absent if there is a problem.
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                          bytes:
+                            description: Size of that content.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                          isRolledBack:
+                            description: True while a rollback gives pods an earlier content instead of the ConfigMap's current one.
+                            type: boolean
+                          endedRollback:
+                            description: The `generation` of the rollback that an edit of the ConfigMap has ended.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                    implicit:
+                      description: The template's other ConfigMaps that belong to the revision, because of canary steps or a Release.
+                      maxItems: 64
+                      type: array
                       items:
                         type: object
                         required:

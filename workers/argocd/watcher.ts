@@ -60,7 +60,9 @@ export class ArgoCdWatcher {
       log: this.#log,
       failureMessage: 'cannot end a superseded sync; retrying',
       list: () => [],
-      watch: ({ add }) => [this.#store.onChange(({ object: { metadata } }) => add({ namespace: metadata.namespace, name: metadata.name }))],
+      watch: ({ add }) => [
+        this.#store.onChange(({ object: { metadata } }) => add({ namespace: metadata.namespace, name: metadata.name })),
+      ],
       reconcile: (ref, signal) => this.#intervene(ref, signal),
     });
     const onWatchError = (error: Error): void =>

@@ -2,6 +2,7 @@
  * Keeps `status.config` up to date. Everything else derives the revision from that field, so all replicas and clients
  * agree on it without reading a ConfigMap.
  */
+
 import { type ReadConfig, readConfig, writeConfigStatus } from '../../activities/config-maps/status.ts';
 import {
   listCachedWorkloads,
@@ -13,6 +14,7 @@ import { readWorkload } from '../../activities/workload/sources.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
 import { reportingUnexpected } from '../../activities/workload/unexpected-errors.ts';
 import { getSettleMs } from '../../core/config-maps/settle.ts';
+import { listSources } from '../../core/config-maps/sources.ts';
 import { hasConfig, hashConfigSpec, isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
@@ -81,8 +83,10 @@ class ConfigReader {
   }
 
   #fingerprint(workload: GameWorkload): string {
-    const { metadata, spec, status } = workload;
-    const versions = spec.config?.map(({ configMap }) => this.watches.versionOf(metadata.namespace ?? '', configMap));
+    const { metadata, status } = workload;
+    const versions = listSources(workload).map(({ configMap }) =>
+      this.watches.versionOf(metadata.namespace ?? '', configMap),
+    );
     // The size limit depends on the replicas and the update type.
     return JSON.stringify([hashConfigSpec(workload), versions, status?.config?.problem && metadata.generation]);
   }
@@ -122,7 +126,7 @@ export function readConfigMaps(ports: ConfigPorts): () => void {
       };
       reader.watches.onChange = ({ metadata: { namespace, name } }) =>
         listCachedWorkloadsIn(stores, namespace)
-          .filter(({ spec }) => spec?.config?.some(({ configMap }) => configMap === name))
+          .filter((workload) => listSources(workload).some(({ configMap }) => configMap === name))
           .forEach(addIfDue);
       return [
         ...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind).onChange(({ object }) => addIfDue(object))),

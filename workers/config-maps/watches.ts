@@ -1,4 +1,4 @@
-/** Watches ConfigMaps in the namespaces that use `spec.config`, and keeps none of their content. */
+/** Watches ConfigMaps in the namespaces whose revisions have some, and keeps none of their content. */
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { COPY_LABEL, DISOWNED_ANNOTATION } from '../../core/config-maps/copies.ts';
 import { formatErrorLine } from '../../core/errors.ts';

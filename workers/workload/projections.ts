@@ -4,7 +4,7 @@
  */
 
 import { isSharedClaimKey } from '../../core/claims/matches.ts';
-import { isConfigChanging } from '../../core/config-maps/template.ts';
+import { hasConfig, isConfigChanging } from '../../core/config-maps/template.ts';
 import { describeSteps } from '../../core/game-stop/hook-step.ts';
 import { lastClaimOf } from '../../core/game-stop/outdated-run.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
@@ -61,7 +61,7 @@ export const holdsProjection = (workload: GameWorkload): string =>
   JSON.stringify([recordedHoldsOf(workload), releasedOrdinalsOf(workload.status)]);
 
 export const configProjection = (workload: GameWorkload): string =>
-  JSON.stringify([workload.status?.config, isConfigChanging(workload)]);
+  JSON.stringify([workload.status?.config, isConfigChanging(workload), hasConfig(workload)]);
 
 /** Covers which steps pause. `restoreBarePauses` can change that without a new generation. */
 export const pausesProjection = ({ spec }: GameWorkload): string =>

@@ -1,4 +1,5 @@
 /** An edit of a ConfigMap raises no generation, so the workload alone does not show that its status is behind. */
+import { listStatusContents } from '../../../core/config-maps/sources.ts';
 import type { WorkloadView } from '../workload/view.ts';
 import { isConfigured, isUnsettled, type LiveContents, withLiveConfig } from './live.ts';
 
@@ -18,11 +19,14 @@ export function trackCatchUp(
     if (hasCaughtUp || !isConfigured(workload)) return true;
     if (isUnsettled(workload)) return false;
     const expected = withLiveConfig(workload, await readLive(workload), []);
-    const { contents = [], problem } = workload.status?.config ?? {};
+    const problem = workload.status?.config?.problem;
+    const hashes = new Map(listStatusContents(expected.status?.config).map(({ configMap, hash }) => [configMap, hash]));
     // A problem can be one that only the leader has, such as a full quota.
     const isProven = expected !== workload && problem === undefined;
     hasCaughtUp =
-      contents.every(({ hash }, index) => !hash || hash === expected.status?.config?.contents[index]?.hash) &&
+      listStatusContents(workload.status?.config).every(
+        ({ configMap, hash }) => !hash || hash === hashes.get(configMap),
+      ) &&
       (isProven || hasWaited());
     return hasCaughtUp;
   };

@@ -1,4 +1,5 @@
 /** Names the contents of ConfigMaps on pages. */
+import { isListed, listStatusContents } from '../../../core/config-maps/sources.ts';
 import type { Content } from '../../../core/config-maps/template.ts';
 import { printable } from '../../../core/util/printable.ts';
 import type { WorkloadView } from '../workload/view.ts';
@@ -8,13 +9,20 @@ import { isUnsettled } from './live.ts';
 export const formatContent = ({ configMap, hash = 'none' }: Content): string =>
   printable(`${configMap}@${String(hash).slice(0, 7)}`);
 
-/** `settings@90b1e2f, rules@3fa9c1d (reload, rolled back)`. Empty without `spec.config`. */
+/** `settings@90b1e2f, rules@3fa9c1d (reload, rolled back)`. Empty if the revision has none. */
 export function describeConfig(workload: WorkloadView): string {
-  const all = (workload.spec.config ?? []).map(({ configMap, reload }) => {
-    const content = workload.status?.config?.contents.find((each) => each.configMap === configMap);
-    const notes = [reload && 'reload', content?.isRolledBack && 'rolled back', content && !content.hash && 'unusable'];
-    const text = notes.filter(Boolean).join(', ');
-    return `${content?.hash ? formatContent(content) : configMap}${text && ` (${text})`}`;
-  });
-  return `${all.join(', ')}${isUnsettled(workload) ? '; the last edit is not recorded yet' : ''}`;
+  const { config } = workload.status ?? {};
+  const all = [...(workload.spec.config ?? []).filter(isListed), ...(config?.implicit ?? [])].map(
+    ({ configMap, reload }) => {
+      const content = listStatusContents(config).find((each) => each.configMap === configMap);
+      const notes = [
+        reload && 'reload',
+        content?.isRolledBack && 'rolled back',
+        content && !content.hash && 'unusable',
+      ];
+      const text = notes.filter(Boolean).join(', ');
+      return `${content?.hash ? formatContent(content) : configMap}${text && ` (${text})`}`;
+    },
+  );
+  return `${all.join(', ')}${all.length > 0 && isUnsettled(workload) ? '; the last edit is not recorded yet' : ''}`;
 }

@@ -1,6 +1,8 @@
 /** What a workload's ConfigMaps hold now. `status.config` follows an edit only after some seconds, and only while Holdfast runs. */
+
 import { snapshotName } from '../../../core/config-maps/copies.ts';
 import { type Reading, resolveConfig } from '../../../core/config-maps/resolve.ts';
+import { listSources, listStatusContents } from '../../../core/config-maps/sources.ts';
 import { contentsOf, hasConfig, isConfigChanging } from '../../../core/config-maps/template.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../../crds/kubernetes.ts';
@@ -21,7 +23,7 @@ export async function readLiveContents(
   object: KubernetesObject,
   revisions: readonly { template: PodTemplateSpec }[],
 ): Promise<LiveContents> {
-  const sources = (isConfigured(object) && object.spec.config) || [];
+  const sources = isConfigured(object) ? listSources(object) : [];
   const all = [...sources, ...revisions.flatMap(({ template }) => contentsOf(template))];
   const entries = [...new Set(all.map(({ configMap }) => configMap))].map(async (name) => {
     const found = await read(name);
@@ -36,9 +38,9 @@ export function withLiveConfig<T extends KubernetesObject>(
   live: LiveContents,
   revisions: readonly { template: PodTemplateSpec }[],
 ): T {
-  if (!(isConfigured(object) && object.spec.config?.every(({ configMap }) => live.has(configMap)))) return object;
+  if (!(isConfigured(object) && listSources(object).every(({ configMap }) => live.has(configMap)))) return object;
   const recorded = [
-    ...(object.status?.config?.contents ?? []),
+    ...listStatusContents(object.status?.config),
     ...revisions.flatMap(({ template }) => contentsOf(template)),
   ];
   const readings = new Map<string, Reading>(live);

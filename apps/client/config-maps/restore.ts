@@ -1,9 +1,11 @@
 /** Builds the patch that gives a workload the template and the ConfigMap contents of a revision. No ConfigMap is written. */
 
 import { listConfigMapNames } from '../../../core/config-maps/references.ts';
-import { type Content, contentsOf, toWrittenTemplate } from '../../../core/config-maps/template.ts';
+import { hashPodSpec, isListed, listStatusContents } from '../../../core/config-maps/sources.ts';
+import { type Content, contentsOf, isImplicit, toWrittenTemplate } from '../../../core/config-maps/template.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { ConfigSource } from '../../../crds/config.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { JsonPatchOperation } from '../../../kubernetes/patches.ts';
 import { isConfigured, isUnsettled, type LiveContents } from './live.ts';
@@ -26,7 +28,7 @@ function findLive(object: KubernetesObject, live: LiveContents, name: string): {
   if (live.has(name)) return live.get(name) ?? {};
   if (!isConfigured(object) || isUnsettled(object)) return undefined;
   const isNamed = ({ configMap }: Content): boolean => configMap === name;
-  const content = object.status?.config?.contents.find(isNamed);
+  const content = listStatusContents(object.status?.config).find(isNamed);
   if (content?.isRolledBack) return { hash: object.spec.config?.find(isNamed)?.rollback?.from };
   return content?.hash === undefined ? undefined : content;
 }
@@ -39,7 +41,7 @@ export function planRestoration(
 ): Restoration | string {
   const unusable = findUnusable(template);
   if (unusable !== undefined) return `the revision is invalid, because it has no content for ConfigMap ${unusable}`;
-  const before = (isConfigured(object) && object.spec.config) || [];
+  const before = (object as GameWorkload).spec?.config ?? [];
   const indexOf = (content: Content): number => before.findIndex(({ configMap }) => configMap === content.configMap);
   const { generation = 0 } = object.metadata;
   const config: ConfigSource[] = [];
@@ -47,6 +49,11 @@ export function planRestoration(
   for (const content of contentsOf(template).sort((left, right) => indexOf(left) - indexOf(right))) {
     const { configMap, hash: to = '' } = content;
     const now = findLive(object, live, configMap);
+    if (isImplicit(content)) {
+      const rollback = { to, from: now?.hash, generation, podSpec: hashPodSpec(template.spec) };
+      if (now?.hash !== to) config.push({ configMap, rollback });
+      continue;
+    }
     if (now === undefined) return `you need permission to get ConfigMap ${configMap}, whose state the status lacks`;
     const written = before[indexOf(content)];
     const reload = content.reload || (written?.reload === false ? false : undefined);
@@ -59,19 +66,25 @@ export function planRestoration(
   const path = '/spec/config';
   if (canonicalJson(config) !== canonicalJson(before))
     operations.push(config.length > 0 ? { op: 'add', path, value: config } : { op: 'remove', path });
-  return { operations, notes: [...config.flatMap(describeSource), ...describeDropped(before, config, template)] };
+  return {
+    operations,
+    notes: [
+      ...config.flatMap(describeSource),
+      ...describeDropped(before.filter(isListed), contentsOf(template), template),
+    ],
+  };
 }
 
 function describeSource({ configMap, rollback }: ConfigSource): string[] {
   if (rollback === undefined) return [];
   const [state, end] = rollback.from === undefined ? ['does not exist', 'created'] : ['stays as it is', 'edited'];
   return [
-    `ConfigMap ${configMap} ${state}: pods get its earlier content until it is ${end}, or the workload is applied again.`,
+    `ConfigMap ${configMap} ${state}: pods get its earlier content until it is ${end}, or ${rollback.podSpec ? 'the pod spec changes' : 'the workload is applied again'}.`,
   ];
 }
 
-function describeDropped(before: ConfigSource[], after: ConfigSource[], { spec }: PodTemplateSpec): string[] {
-  const has = (sources: ConfigSource[], name: string): boolean => sources.some(({ configMap }) => configMap === name);
+function describeDropped(before: ConfigSource[], after: Content[], { spec }: PodTemplateSpec): string[] {
+  const has = (sources: Content[], name: string): boolean => sources.some(({ configMap }) => configMap === name);
   return listConfigMapNames(spec)
     .filter((name) => has(before, name) && !has(after, name))
     .map(

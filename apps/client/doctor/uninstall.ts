@@ -25,6 +25,7 @@ import { boundCommand } from '../../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../../core/util/managed-fields.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
+import { LIVE_CONFIG_MAPS_ANNOTATION } from '../../../core/well-known-keys.ts';
 import { FIELD_MANAGER, STATE_LABEL } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../../crds/gateway.ts';
@@ -126,8 +127,13 @@ const findConfigChanges = (games: GameWorkload[]): Finding[] =>
 function findConfigCopies(games: GameWorkload[]): Finding[] {
   const names = games.filter(hasConfig).map(argsOf);
   if (names.length === 0) return [];
-  const message = `Without Holdfast, no edit of a ConfigMap in spec.config reaches the pods of ${listSome(names)}`;
-  return [warning(message, 'If they are to keep running, remove spec.config first, which needs new pods.')];
+  const message = `Without Holdfast, no edit of a versioned ConfigMap reaches the pods of ${listSome(names)}`;
+  return [
+    warning(
+      message,
+      `If they are to keep running, first remove spec.config and annotate them with ${LIVE_CONFIG_MAPS_ANNOTATION}=*, which needs new pods.`,
+    ),
+  ];
 }
 
 async function findOpenReleases({ client }: DoctorContext): Promise<Finding[]> {

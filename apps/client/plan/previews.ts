@@ -1,4 +1,5 @@
 /** Reads what the preview of each kind needs. The objects of the input count as applied. */
+import { listStatusContents } from '../../../core/config-maps/sources.ts';
 import { hasConfig } from '../../../core/config-maps/template.ts';
 import { withoutHash } from '../../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../../core/deployment/settings.ts';
@@ -184,7 +185,7 @@ export async function judgeMember(context: PreviewContext, edit: Edit): Promise<
   const member = judgeAppliedMember(edit as Edit<MemberObject>, replicaSets, nowMs);
   const game = edit as Edit<GameWorkload>;
   const resolved = hasConfig(game.applied) ? await withResolvedConfig(context, game, []) : undefined;
-  return { ...member, contents: resolved?.status?.config?.contents };
+  return { ...member, contents: resolved && listStatusContents(resolved.status?.config) };
 }
 
 /** A VM has no gate. One that is `Pending`, as during a backup, may wait afterwards. */

@@ -1,8 +1,10 @@
-/** Resolves `spec.config` as the leader will after the apply. */
+/** Resolves a workload's ConfigMaps as the leader will after the apply. */
+
 import { snapshotName } from '../../../core/config-maps/copies.ts';
 import { compareKeys, listContentChanges } from '../../../core/config-maps/keys.ts';
 import { listConfigMapNames } from '../../../core/config-maps/references.ts';
 import { listNamesToRead, type Reading, resolveConfig } from '../../../core/config-maps/resolve.ts';
+import { listSources, listStatusContents } from '../../../core/config-maps/sources.ts';
 import { type Content, contentsOf, hasConfig, revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import type { Revision } from '../../../core/pods/new-pod.ts';
 import type { ConfigChange } from '../../../core/preview/types.ts';
@@ -21,7 +23,7 @@ const UNKNOWN_HASH = '0'.repeat(16);
 function recall(name: string, { live, applied }: Edit<GameWorkload>): { hash: string; bytes: number } {
   const earlier = applied.spec.config?.find(({ rollback }) => rollback && snapshotName(rollback.to) === name);
   const isNamed = ({ configMap }: Content): boolean => configMap === (earlier?.configMap ?? name);
-  const { hash, bytes = 0, isRolledBack } = live?.status?.config?.contents.find(isNamed) ?? {};
+  const { hash, bytes = 0, isRolledBack } = listStatusContents(live?.status?.config).find(isNamed) ?? {};
   const own = isRolledBack ? live?.spec.config?.find(isNamed)?.rollback?.from : hash;
   return { hash: earlier?.rollback?.to ?? own ?? UNKNOWN_HASH, bytes };
 }
@@ -29,14 +31,17 @@ function recall(name: string, { live, applied }: Edit<GameWorkload>): { hash: st
 const measure = (found: FoundConfigMap, name: string, edit: Edit<GameWorkload>) =>
   found === FORBIDDEN ? recall(name, edit) : found && measureContent(found);
 
+const withLiveStatus = ({ live, applied }: Edit<GameWorkload>): GameWorkload =>
+  ({ ...applied, status: live?.status }) as GameWorkload;
+
 /** Returns the applied workload with its future `status.config`. */
 export async function withResolvedConfig(
   context: PreviewContext,
   edit: Edit<GameWorkload>,
   revisions: Revision[],
 ): Promise<GameWorkload> {
-  if (!hasConfig(edit.applied)) return edit.applied;
-  const workload = { ...edit.applied, status: edit.live?.status } as GameWorkload;
+  const workload = withLiveStatus(edit);
+  if (!hasConfig(workload)) return edit.applied;
   const readings = new Map<string, Reading>();
   for (const name of listNamesToRead(workload)) {
     const { after, error } = await readConfigMapEdit(context, { namespace: workload.metadata.namespace, name });
@@ -48,14 +53,15 @@ export async function withResolvedConfig(
   const contents = listConfigMapNames(workload.spec.template.spec)
     .flatMap((name) => config.contents.find(({ configMap }) => configMap === name) ?? [])
     .map((content) => ({ ...recall(content.configMap, edit), ...content }));
-  return { ...workload, status: { ...workload.status, config: { ...config, contents } } } as GameWorkload;
+  const implicit = config.implicit?.map((content) => ({ ...recall(content.configMap, edit), ...content }));
+  return { ...workload, status: { ...workload.status, config: { ...config, contents, implicit } } } as GameWorkload;
 }
 
-/** The ConfigMaps of a stored workload's `spec.config` that the apply creates, edits or deletes. */
+/** The ConfigMaps of a stored workload's revision that the apply creates, edits or deletes. */
 export async function listEditedSources(context: PreviewContext, edit: Edit<GameWorkload>): Promise<string[]> {
-  const { spec, metadata } = edit.applied;
+  const { metadata } = edit.applied;
   const edited: string[] = [];
-  for (const { configMap: name } of spec.config ?? []) {
+  for (const { configMap: name } of listSources(withLiveStatus(edit))) {
     const { before, after, error } = await readConfigMapEdit(context, { namespace: metadata.namespace, name });
     if (error || measure(before, name, edit)?.hash !== measure(after, name, edit)?.hash) edited.push(name);
   }

@@ -177,7 +177,7 @@ function describeChange(history: History, entry: HistoryEntry): string {
   const isResized = resizeOf(diff) !== undefined;
   switch (diff.kind) {
     case 'images':
-      return `Changes: ${listInPlaceChanges(from, template, diff).join(', ')}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
+      return `Changes: ${listInPlaceChanges(from, template, diff).join(', ')}; ${isInPlace || diff.isFilesOnly ? 'pods are updated in place' : recreation}.`;
     case 'metadata':
     case 'none':
       if (isResized) return `Changes: CPU or memory; ${isInPlace ? 'pods are resized where possible' : recreation}.`;

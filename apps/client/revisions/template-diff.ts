@@ -70,7 +70,7 @@ function describeContainers({ workload, from, to }: Comparison): string[] {
   if ([from, to].flatMap(contentsOf).some(({ hash }) => hash === undefined)) return [];
   const type = workload.spec.updateStrategy?.type;
   const diff = diffRevisions(from, to);
-  if (diff.kind !== 'images' || !updatesInPlace(workload)) return ['This needs new pods'];
+  if (diff.kind !== 'images' || !(updatesInPlace(workload) || diff.isFilesOnly)) return ['This needs new pods'];
   const isHot = type === 'HotPatchUpdate' && diff.restarts === undefined;
   const patched = listPatchedContainers(diff);
   const reloaded = (diff.reloads ?? []).filter((name) => !patched.includes(name));

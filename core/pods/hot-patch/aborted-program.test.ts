@@ -33,7 +33,7 @@ test.each([
 ])('a return restarts a pod that was created from %s: %s', (_, restarts, createdFrom, patchedTo, stable) => {
   const [pod, revisions] = [aPatchedPod(createdFrom, patchedTo), [r0, stable, r2, r3]];
   const allowance = { revision: 'r1', partition: 0, paused: false };
-  const { moves } = plan({ spec, workload, revisions, pods: [pod], stableRevision: 'r1', allowance });
+  const { moves } = plan({ spec, workload, revisions, pods: [pod], updateRevision: 'r3', allowance });
   expect(moves).toMatchObject([restarts ? { act: 'close-gate' } : { act: 'patch-images', isHot: true }]);
   const change = { from: patchedTo.template, to: stable, isLoadOnly: keepsProgram(workload, revisions, pod, 'r1') };
   const patched = planNextStep(pod, change, NOW).images.map(([name]) => name);

@@ -22,11 +22,18 @@ export function findAbortedProgram(
   if (name === undefined || stable === undefined) return undefined;
   const image = unpin(pod, findContainer(pod.spec, name)?.image ?? '');
   const sources = revisions.filter(({ template }) => sameImage(findContainer(template.spec, name)?.image ?? '', image));
-  const isLater = sources.every(({ number, createdAt = '' }) => number > stable.number || createdAt > (stable.createdAt ?? ''));
+  const isLater = sources.every(
+    ({ number, createdAt = '' }) => number > stable.number || createdAt > (stable.createdAt ?? ''),
+  );
   return sources.length > 0 && isLater ? name : undefined;
 }
 
 /** Whether an update to `target` gives the loader's container new files, and leaves its program running. */
-export const keepsProgram = (workload: GameWorkload, revisions: readonly Revision[], pod: Pod, target: string): boolean =>
+export const keepsProgram = (
+  workload: GameWorkload,
+  revisions: readonly Revision[],
+  pod: Pod,
+  target: string,
+): boolean =>
   workload.spec.updateStrategy?.type === 'HotPatchUpdate' &&
   findAbortedProgram(workload, revisions, pod, target) === undefined;

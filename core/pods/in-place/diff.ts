@@ -2,7 +2,7 @@
 
 import type { Container, PodSpec, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { renameSlots } from '../../config-maps/copies.ts';
-import { contentsOf } from '../../config-maps/template.ts';
+import { contentsOf, slotsOf, withoutImplicit } from '../../config-maps/template.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { fieldsOf } from '../../util/plain-json.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -34,7 +34,7 @@ interface Resize {
 export type RevisionDiff =
   | { kind: 'none' }
   | { kind: 'metadata'; resize?: Resize }
-  | ({ kind: 'images' } & ContainerChanges)
+  | ({ kind: 'images'; isFilesOnly?: true } & ContainerChanges)
   | ({ kind: 'restart' } & ContainerChanges)
   | { kind: 'other'; where: string; cause?: string };
 
@@ -47,6 +47,9 @@ export const listPatchedContainers = (diff: RevisionDiff): string[] =>
 /** Only files change, and every process keeps running. */
 export const isReload = (diff: RevisionDiff): boolean =>
   diff.kind === 'images' && diff.slots !== undefined && listPatchedContainers(diff).length === 0;
+
+/** Only the mounted files of implicit ConfigMaps differ. The kubelet would reload those, so no update type recreates the pod. */
+export const isFilesOnly = (diff: RevisionDiff): boolean => diff.kind === 'images' && diff.isFilesOnly === true;
 
 const reachesContainers = ({ images, restarts, slots }: ContainerChanges): boolean =>
   Object.keys(images).length > 0 || (restarts ?? slots) !== undefined;
@@ -135,15 +138,17 @@ export function withoutRestart(diff: RevisionDiff): RevisionDiff {
   return reachesContainers(diff) ? { ...diff, kind: 'images' } : { ...rest, kind: 'metadata' };
 }
 
-const bySlot = (_content: unknown, slot: number): string => `slot ${slot}`;
+const countListed = (template: PodTemplateSpec): number => contentsOf(withoutImplicit(template)).length;
 
 function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplateSpec): RevisionDiff {
   const fleetField = findFleetChange(fromTemplate, toTemplate);
   if (fleetField !== undefined) return { kind: 'other', where: `spec.fleet.${fleetField}` };
   const from = normalizeForDiff(fromTemplate);
   const to = normalizeForDiff(toTemplate);
-  if (contentsOf(from).length !== contentsOf(to).length) return { kind: 'other', where: 'spec.config' };
+  if (countListed(from) !== countListed(to)) return { kind: 'other', where: 'spec.config' };
   // A pod's copies are named by slot, so a renamed ConfigMap changes nothing in its spec.
+  const bySlot = (_content: unknown, slot: number): string | undefined =>
+    slotsOf(from).has(slot) && slotsOf(to).has(slot) ? `slot ${slot}` : undefined;
   const [fromSpec, toSpec] = [renameSlots(from, bySlot), renameSlots(to, bySlot)];
   const pairs = pairContainers(fromSpec, toSpec);
   const own = typeof pairs === 'string' ? pairs : diffContainers(pairs, toTemplate.spec);
@@ -164,7 +169,14 @@ function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplate
   if (typeof inputs === 'string') return { kind: 'other', where: inputs };
   const changes = { ...own, ...inputs };
   if (requestsRestart(from, to, RESTARTED_AT)) return { kind: 'restart', ...changes };
-  if (reachesContainers(changes)) return { kind: 'images', ...changes };
+  const isSameMetadata = sameJson(
+    normalizeForDiff(withoutImplicit(fromTemplate)).metadata,
+    normalizeForDiff(withoutImplicit(toTemplate)).metadata,
+  );
+  if (reachesContainers(changes)) {
+    const diff = { kind: 'images', ...changes } as const;
+    return isSameMetadata && isReload(diff) && !diff.resize ? { ...diff, isFilesOnly: true } : diff;
+  }
   if (changes.resize !== undefined) return { kind: 'metadata', resize: changes.resize };
-  return sameJson(from.metadata, to.metadata) ? { kind: 'none' } : { kind: 'metadata' };
+  return isSameMetadata ? { kind: 'none' } : { kind: 'metadata' };
 }

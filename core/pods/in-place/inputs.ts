@@ -1,7 +1,7 @@
 /** Finds the containers that read something new, although their own specs are equal in two revisions. */
 import type { Container, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { findConfigUse } from '../../config-maps/references.ts';
-import { type Content, contentsOf } from '../../config-maps/template.ts';
+import { type Content, isImplicit, slotsOf } from '../../config-maps/template.ts';
 import { type Fields, fieldsOf, itemsOf } from '../../util/plain-json.ts';
 import { runningContainers } from '../containers.ts';
 
@@ -35,13 +35,21 @@ function findChangedVariable(from: PodTemplateSpec, to: PodTemplateSpec, { env }
 
 /** Takes normalized templates with the same containers and slots. Returns what differs if that needs a new pod. */
 export function diffInputs(from: PodTemplateSpec, to: PodTemplateSpec, request?: string): InputChanges | string {
-  const [before, after] = [contentsOf(from), contentsOf(to)];
-  const changed = after.filter(({ hash }, slot) => hash !== before[slot]?.hash);
+  const [before, after] = [slotsOf(from), slotsOf(to)];
+  const slots = [...after.keys()].filter(
+    (slot) => before.has(slot) && before.get(slot)?.hash !== after.get(slot)?.hash,
+  );
+  const changed = slots.map((slot) => after.get(slot)!);
   const running = runningContainers(to.spec);
   const useOf = (container: Container, { configMap }: Content) => findConfigUse(to.spec, container, configMap);
   const usedBy = (container: Container): Content[] => changed.filter((content) => useOf(container, content));
-  // Otherwise an abort would only reload what its rollout has restarted for.
-  const mayReload = (content: Content) => content.reload && before[after.indexOf(content)]?.reload;
+  const mayReload = (content: Content) => {
+    const old = before.get(slots[changed.indexOf(content)]!);
+    // A generated name is how Kustomize asks for a restart.
+    const isRenamed = isImplicit(content) && old?.configMap !== content.configMap;
+    // Otherwise an abort would only reload what its rollout has restarted for.
+    return content.reload && old?.reload && !isRenamed;
+  };
   const findCause = (container: Container): string | undefined => {
     const atStart = usedBy(container).find(
       (content) => !(mayReload(content) && useOf(container, content) === 'files' && running.includes(container)),
@@ -58,6 +66,6 @@ export function diffInputs(from: PodTemplateSpec, to: PodTemplateSpec, request?:
   return {
     ...(restarts.length > 0 && { restarts: Object.fromEntries(restarts) }),
     ...(reloads.length > 0 && { reloads: reloads.map(({ name }) => name) }),
-    ...(changed.length > 0 && { slots: changed.map((content) => after.indexOf(content)) }),
+    ...(changed.length > 0 && { slots }),
   };
 }

@@ -3,7 +3,7 @@
  * a controller crash at any point.
  */
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
-import { CONFIG_ANNOTATION } from '../../config-maps/template.ts';
+import { CONFIG_ANNOTATION, IMPLICIT_CONFIG_ANNOTATION } from '../../config-maps/template.ts';
 import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
@@ -214,7 +214,10 @@ const stageOfDelivery = (revision: string, delivery: Delivery, nowMs: number): S
 
 /** A reload leaves the pod Ready, so `minReadySeconds` counts from this time too. 0 if the last update was none. */
 export const reloadedAtMs = (pod: Pod): number =>
-  pod.metadata.annotations?.[CONFIG_ANNOTATION] === undefined ? 0 : (imagePatchOf(pod)?.delivery?.untilMs ?? 0);
+  (pod.metadata.annotations?.[CONFIG_ANNOTATION] ?? pod.metadata.annotations?.[IMPLICIT_CONFIG_ANNOTATION]) ===
+  undefined
+    ? 0
+    : (imagePatchOf(pod)?.delivery?.untilMs ?? 0);
 
 /** Holdfast writes a revision name as the readiness gate's message. BCS operators leave it empty or write prose. */
 const looksLikeRevisionName = (message: string): boolean => /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(message);

@@ -1,5 +1,5 @@
-import { keepsProgram } from '../../pods/hot-patch/aborted-program.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { keepsProgram } from '../../pods/hot-patch/aborted-program.ts';
 import { loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { getPendingPatch, isInBcsGracePeriod } from '../../pods/in-place/container-writes.ts';
 import { diffRevisions } from '../../pods/in-place/diff.ts';

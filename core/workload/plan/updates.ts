@@ -8,6 +8,7 @@ import { hasAgonesSdk } from '../../pods/agones-sdk.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import {
   diffRevisions,
+  isFilesOnly,
   listPatchedContainers,
   type RevisionDiff,
   resizeOf,
@@ -119,8 +120,10 @@ function withBackupRequirement(snapshot: PlanSnapshot, view: PodView, diff: Revi
 export const isInPlaceStrategy = ({ input }: PlanSnapshot): boolean => updatesInPlace(input.workload);
 
 /** Whether the update deletes the pod and creates a new one. */
-export const isRecreated = (snapshot: PlanSnapshot, { kind }: RevisionDiff): boolean =>
-  kind !== 'none' && (!isInPlaceStrategy(snapshot) || kind === 'restart' || kind === 'other');
+export const isRecreated = (snapshot: PlanSnapshot, diff: RevisionDiff): boolean =>
+  diff.kind !== 'none' &&
+  !isFilesOnly(diff) &&
+  (!isInPlaceStrategy(snapshot) || diff.kind === 'restart' || diff.kind === 'other');
 
 /** Whether the update restarts containers or recreates the pod. Either may fix a broken pod. */
 export const isRestartedOrRecreated = (snapshot: PlanSnapshot, diff: RevisionDiff): boolean =>
@@ -194,7 +197,7 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
   if (resize !== undefined) return resize;
   // Two revisions can define the same pod, and a different name alone must not restart it.
   if (diff.kind === 'none') return relabel('both revisions define the same pod');
-  if (!isInPlaceStrategy(snapshot)) return recreate(snapshot, view);
+  if (!isInPlaceStrategy(snapshot) && !isFilesOnly(diff)) return recreate(snapshot, view);
   switch (diff.kind) {
     case 'metadata':
       return relabel('only metadata differs');

@@ -59,7 +59,9 @@ export function aWorld(
     },
     /** What each ready pod reads, sorted. */
     async rules(): Promise<string[]> {
-      const names = (await pods()).filter(isReady).map((pod) => listConfigMapNames(pod.spec)[0]);
+      const names = (await pods())
+        .filter(isReady)
+        .map((pod) => listConfigMapNames(pod.spec).find((used) => used !== 'kube-root-ca.crt'));
       const all = await copies();
       return names.map((used) => all.find((copy) => copy.metadata.name === used)?.data?.RULES ?? 'no copy').sort();
     },

@@ -229,7 +229,9 @@ describe('rendering', () => {
     const objects = Object.values(await renderChart(cluster, { ...values, crds: { install: false } }, ...flags));
     const own = objects.filter(({ metadata }) => metadata.name === 'holdfast-argocd-watcher');
     const roles = own.map(({ kind }) => kind).filter((kind) => kind.includes('Role'));
-    expect([...roles, ...own.flatMap(({ spec }) => spec?.template?.spec.containers[0].args[1] ?? [])]).toEqual(expected);
+    expect([...roles, ...own.flatMap(({ spec }) => spec?.template?.spec.containers[0].args[1] ?? [])]).toEqual(
+      expected,
+    );
   });
 
   test.each(WITH_EVERY_POD)('allPods reaches every pod and container, and overrides nothing (%#)', async (values) => {
@@ -319,7 +321,9 @@ if (IS_FULL)
       expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
     });
 
-    test('its notes ask for the watcher only where it finds Argo CD and does not start one', async ({ onTestFinished }) => {
+    test('its notes ask for the watcher only where it finds Argo CD and does not start one', async ({
+      onTestFinished,
+    }) => {
       const warns = async (values: object) =>
         (await upgrade(CHART, values, '--reuse-values', '--dry-run=server')).includes('argoCd.namespace is not set');
       const namespaces = ['default'];

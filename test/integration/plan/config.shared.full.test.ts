@@ -18,6 +18,7 @@ import {
 const cluster = useSharedOperator('releases,gamedeployments,deployments,pods,events');
 
 const CANARY = { steps: [{ partition: 2 }, { pause: {} }] };
+const ALL_LIVE = { annotations: { 'holdfast.dev/live-config-maps': '*' } };
 
 const aReader = (name: string, configMap: string, shape: Shape) =>
   aManifest(name, { container: { envFrom: [{ configMapRef: { name: configMap } }] }, ...shape });
@@ -60,6 +61,18 @@ test.concurrent('the plan of a ConfigMap alone names the keys and the revision t
   });
 });
 
+test.concurrent('with canary steps, the plan of an unlisted ConfigMap has a rollout', async () => {
+  await start(
+    aReader('implicit', 'implicit', { spec: { replicas: 3, updateStrategy: { canary: CANARY } } }),
+    aConfigMap('implicit'),
+  );
+  expect(await planBothWays(cluster, aConfigMap('implicit', { a: '2' }))).toMatchObject({
+    affectedBy: ['configmap/implicit'],
+    warnings: [],
+    workload: { config: [{ configMap: 'implicit' }], totals: { recreate: 3 } },
+  });
+});
+
 test.concurrent('a ConfigMap may be pruned only once spec.config has dropped it', async () => {
   const labels = { 'kustomize.toolkit.fluxcd.io/name': 'gen', 'kustomize.toolkit.fluxcd.io/namespace': 'flux' };
   const at = (configMap: string) => aVersioned('gen', configMap, { labels });
@@ -96,7 +109,7 @@ test.concurrent("a member's ConfigMap needs a new version of its Release", async
 test.concurrent.for<[string, Shape, string[]]>([
   [
     'in-place',
-    { spec: { replicas: 3, updateStrategy: { type: 'InplaceUpdate', canary: CANARY } } },
+    { metadata: ALL_LIVE, spec: { replicas: 3, updateStrategy: { type: 'InplaceUpdate', canary: CANARY } } },
     ['ConfigNotApplied', 'ConfigMapShared'],
   ],
   ['no-steps', { spec: { replicas: 1, updateStrategy: { type: 'InplaceUpdate' } } }, ['ConfigNotApplied']],
@@ -122,7 +135,7 @@ test.concurrent.for<[string, Shape, string[]]>([
 
 test.concurrent("an abort warns if the stable revision's ConfigMap is gone", async () => {
   const at = (configMap: string) =>
-    aReader('pruned', configMap, { spec: { replicas: 3, updateStrategy: { canary: CANARY } } });
+    aReader('pruned', configMap, { metadata: ALL_LIVE, spec: { replicas: 3, updateStrategy: { canary: CANARY } } });
   await start(at('pruned-1'), aConfigMap('pruned-1'));
   await start(at('pruned-2'), aConfigMap('pruned-2'));
   expect((await planBothWays(cluster, at('pruned-2'))).warnings).toEqual([]);

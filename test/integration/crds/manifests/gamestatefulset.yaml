@@ -16,7 +16,7 @@ spec:
     - configMap: rules
       reload: true
       settleSeconds: 10
-      rollback: { to: 0123456789abcdef, from: fedcba9876543210, generation: 3 }
+      rollback: { to: 0123456789abcdef, from: fedcba9876543210, generation: 3, podSpec: b7x9k2m }
   players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}", containers: [game] }
   hostPorts:
     - { name: players, from: 7000, to: 7099, passthrough: true, with: [query] }
@@ -117,6 +117,8 @@ status:
     specHash: b7x9k2m
     contents:
       - { configMap: rules, reload: true, hash: 0123456789abcdef, bytes: 12, isRolledBack: true, endedRollback: 2 }
+    implicit:
+      - { configMap: maps, reload: true, hash: 0123456789abcdef, bytes: 12, isRolledBack: true, endedRollback: 2 }
     problem: A ConfigMap does not exist
     isChanging: true
   prewarm: { phase: Pulling, desired: 3, succeeded: 1, failed: 0 }
