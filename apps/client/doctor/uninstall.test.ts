@@ -8,5 +8,5 @@ test('names a workload whose ConfigMaps are being read, and whose pods use copie
   });
   const results = JSON.stringify(await checkBeforeUninstall(doctorContext([lobby])));
   expect(results).toContain('gamedeployment/lobby -n default may be about to start a rollout');
-  expect(results).toContain('no edit of a ConfigMap in spec.config reaches the pods of gamedeployment/lobby');
+  expect(results).toContain('no edit of a versioned ConfigMap reaches the pods of gamedeployment/lobby');
 });
