@@ -255,3 +255,7 @@ export const MAX_CLAIM_LABELS = 64;
 
 /** Of the hook commands for single pods, the oldest are dropped. A command applies only to earlier hook runs and is acted on soon. */
 export const MAX_POD_COMMANDS = 100;
+
+/** In `spec.config`. The slots of implicit ConfigMaps begin here, and pods have them in the names of their copies. */
+export const MAX_CONFIG_MAPS = 16;
+export const MAX_IMPLICIT_CONFIG_MAPS = 64;

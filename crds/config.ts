@@ -1,9 +1,8 @@
 /** `spec.config` and `status.config`, which both workload kinds have. */
 import { z } from 'zod';
+import { MAX_CONFIG_MAPS, MAX_IMPLICIT_CONFIG_MAPS } from './api.ts';
 import { count } from './primitives.ts';
 
-export const MAX_CONFIG_MAPS = 16;
-export const MAX_IMPLICIT_CONFIG_MAPS = 64;
 /** A ConfigMap that never stops changing must not hold up the template for good. */
 export const MAX_SETTLE_SECONDS = 60;
 

@@ -2,13 +2,8 @@
  * Decides which ConfigMaps belong to a workload's revision: those that `spec.config` lists, and the implicit ones. With canary
  * steps or a Release, these are all others of the template that have not opted out.
  */
-import { GAME_DEPLOYMENT, GAME_STATEFUL_SET } from '../../crds/api.ts';
-import {
-  type ConfigSource,
-  type ConfigStatus,
-  type ContentStatus,
-  MAX_IMPLICIT_CONFIG_MAPS,
-} from '../../crds/config.ts';
+import { GAME_DEPLOYMENT, GAME_STATEFUL_SET, MAX_IMPLICIT_CONFIG_MAPS } from '../../crds/api.ts';
+import type { ConfigSource, ConfigStatus, ContentStatus } from '../../crds/config.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { PodSpec } from '../../crds/kubernetes.ts';

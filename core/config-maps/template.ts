@@ -3,7 +3,8 @@
  * whatever compares templates covers them. See docs/adr/0055-versioned-configuration.md. Some fields of
  * `spec.fleet` become a part of it in the same way.
  */
-import { type ContentStatus, MAX_CONFIG_MAPS } from '../../crds/config.ts';
+import { MAX_CONFIG_MAPS } from '../../crds/api.ts';
+import type { ContentStatus } from '../../crds/config.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
