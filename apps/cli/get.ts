@@ -180,6 +180,7 @@ async function readRolloutPage(
     ...{ ...key, generation: workload.metadata.generation, replicas: workload.spec.replicas },
     ...{ state: row.status, steps, playerWait, rollout, revisions, commands, claims, addresses, otherImages },
     players: row.players,
+    matches: loaded.matches,
     ...(servers && toServerData(servers)),
     serverPhases: phases && Object.fromEntries(phases),
     ...{ release: findMembership(workload, rollout), warnings, status: workload.status, stale: row.stale },

@@ -66,7 +66,6 @@ test.concurrent.each([
     const end = { kind: 'merge', body: { status: { phase: 'Succeeded' } } } as const;
     if (name === 'whole') await cluster.cluster.patch(podType, pod.metadata, end, { subresource: 'status' });
   }
-  console.log(`${name}: the canary got ${canaries} of ${REQUESTS}`);
   expect(canaries / REQUESTS).toBeGreaterThanOrEqual(0.05);
   expect(canaries / REQUESTS).toBeLessThanOrEqual(0.15);
   expect(pods.filter(({ metadata }) => metadata.labels?.[OUTDATED_LABEL])).toEqual([]);
@@ -77,7 +76,6 @@ test.concurrent.each([
       ({ started }) => started,
     );
   await expect.poll(async () => (await listStarted()).sort((a, b) => a - b)).toEqual([canaries, REQUESTS - canaries]);
-  console.log(await get());
   expect(await get()).toContain('New matches: 10% to the canary');
 
   await cluster.holdfast('resume', `gd/${name}`);

@@ -200,6 +200,7 @@ status:
     replicas: 2
     reserved: 1
     halted: true
+    canaryShare: 10%
     since: "2026-01-01T00:00:00Z"
     revisions:
       - { name: match-abc, free: 2, claimed: 1 }
