@@ -182,7 +182,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   allocator: allocator.partial().optional(),
   argoCd: z
     .strictObject({
-      watcher: z.boolean().optional(),
+      watcher: z.union([z.boolean(), z.literal('auto')]).optional(),
       namespace: text.regex(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/).optional(),
     })
     .optional(),

@@ -12,11 +12,12 @@ export function addArgoCdWatcherCommand(program: Command): void {
     .description(
       "Watches Argo CD's Applications, and ends a sync that waits for a rollout once a commit supersedes it.",
     )
-    .option('-A, --all-namespaces', 'in all namespaces');
+    .option('-A, --all-namespaces', 'in all namespaces')
+    .option('--only-holdfast', 'ignore syncs that wait only for ordinary Deployments');
   addNamespaceOption(addClusterOptions(command)).action(runWatcher);
 }
 
-async function runWatcher(flags: NamespaceFlags & { allNamespaces?: true }): Promise<void> {
+async function runWatcher(flags: NamespaceFlags & { allNamespaces?: true; onlyHoldfast?: true }): Promise<void> {
   const stopped = waitForStopSignal();
   const [{ createLog }, { ArgoCdWatcher }] = await Promise.all([
     import('../../workers/log.ts'),
@@ -25,7 +26,7 @@ async function runWatcher(flags: NamespaceFlags & { allNamespaces?: true }): Pro
   await withCluster(flags, async (client, chosen) => {
     const namespace = flags.allNamespaces ? undefined : chosen;
     const log = createLog('info', { namespace: namespace ?? '*' });
-    const watcher = new ArgoCdWatcher(client, log);
+    const watcher = new ArgoCdWatcher(client, log, flags.onlyHoldfast);
     watcher.start(namespace);
     log.info('holdfast argocd-watcher has started');
     log.info({ why: await stopped }, 'holdfast argocd-watcher is stopping');

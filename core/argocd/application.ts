@@ -36,7 +36,10 @@ export interface Sources {
 }
 
 export interface Application extends KubernetesObject {
-  spec?: { syncPolicy?: { automated?: { enabled?: boolean; prune?: boolean } | null; syncOptions?: string[] } };
+  spec?: {
+    destination?: { name?: string; server?: string };
+    syncPolicy?: { automated?: { enabled?: boolean; prune?: boolean } | null; syncOptions?: string[] };
+  };
   /** Present until the sync has ended. */
   operation?: { sync?: { syncOptions?: string[] }; retry?: { refresh?: boolean } };
   status?: {

@@ -45,6 +45,16 @@ const holdsSync = ({ group, kind, hookType, hookPhase }: TaskResult): boolean =>
   (hookPhase === 'Running' || hookPhase === 'Failed') &&
   (GROUPS.includes(group) || (group === 'apps' && kind === 'Deployment'));
 
+/** Empty if the Application has a Holdfast object. Otherwise its sync concerns Holdfast only if one of these has a canary. */
+export function listDeploymentsToCheck({ status }: Application): ResourceId[] {
+  const awaited = status?.operationState?.syncResult?.resources?.filter(holdsSync) ?? [];
+  return [...awaited, ...(status?.resources ?? [])].some(({ group }) => GROUPS.includes(group)) ? [] : awaited;
+}
+
+/** A cluster's Deployments say nothing about those of the same name in another. */
+export const deploysLocally = ({ spec }: Application): boolean =>
+  spec?.destination?.name === 'in-cluster' || spec?.destination?.server === 'https://kubernetes.default.svc';
+
 const keyOf = ({ group = '', kind, namespace = '', name }: ResourceId): string =>
   [group, kind, namespace, name].join('/');
 

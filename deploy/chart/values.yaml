@@ -209,9 +209,9 @@ allocator:
 
 argoCd:
   # In a cluster with Argo CD, a pod ends syncs that wait for a rollout once a newer commit supersedes them.
-  # See docs/guides/argo-cd.md.
-  watcher: true
-  # Limits the watcher to the Applications of this namespace. With `namespaces`, it runs only if this is set.
+  # With `auto` and no `namespace`, it leaves ordinary Deployments alone. Also true or false. See docs/guides/argo-cd.md.
+  watcher: auto
+  # Limits the watcher to the Applications of this namespace. With `namespaces`, `auto` needs this.
   namespace: ""
 
 # For the controller's pods. The requests suit 100 workloads with 1,000 pods in all. For more, see

@@ -10,11 +10,18 @@
  */
 import type { Logger } from '../../activities/ports.ts';
 import { type Application, REFRESH_ANNOTATION } from '../../core/argocd/application.ts';
-import { chooseIntervention, type SyncIntervention } from '../../core/argocd/superseded-sync.ts';
+import {
+  chooseIntervention,
+  deploysLocally,
+  listDeploymentsToCheck,
+  type SyncIntervention,
+} from '../../core/argocd/superseded-sync.ts';
+import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
-import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { deployments, type ResourceType } from '../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { WatchGroup } from '../../kubernetes/watch-group.ts';
 import { type Key, startLoop } from '../reconcile-loop.ts';
@@ -41,14 +48,30 @@ const MESSAGES: Record<SyncIntervention, string> = {
   forget: 'removed the record of a superseded sync, which kept the next one from starting',
 };
 
+/** For an Application whose sync waits. */
+export async function concernsHoldfast(
+  client: Pick<KubernetesClient, 'get'>,
+  application: Application,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const awaited = listDeploymentsToCheck(application);
+  if (awaited.length === 0) return true;
+  if (!deploysLocally(application)) return false;
+  const found = await Promise.all(awaited.map((ref) => findObject(client, deployments, ref, { signal })));
+  return found.some((deployment) => deployment !== undefined && hasCanaryAnnotation(deployment));
+}
+
 export class ArgoCdWatcher {
   readonly #client: KubernetesClient;
   readonly #log: Logger;
+  readonly #onlyHoldfast: boolean;
   readonly #store = new ObjectStore<Application>();
   readonly #watches: WatchGroup;
   #stopLoop: (() => void) | undefined;
 
-  constructor(client: KubernetesClient, log: Logger) {
+  /** With `onlyHoldfast`, a sync that waits only for ordinary Deployments is left alone. */
+  constructor(client: KubernetesClient, log: Logger, onlyHoldfast = false) {
+    this.#onlyHoldfast = onlyHoldfast;
     this.#client = client;
     this.#log = log;
     this.#watches = new WatchGroup(client);
@@ -75,13 +98,19 @@ export class ArgoCdWatcher {
     await this.#watches.stop();
   }
 
+  async #choose(application: Application, signal: AbortSignal): Promise<SyncIntervention | undefined> {
+    const intervention = chooseIntervention(application);
+    if (intervention === undefined || !this.#onlyHoldfast) return intervention;
+    return (await concernsHoldfast(this.#client, application, signal)) ? intervention : undefined;
+  }
+
   /**
    * The stored comparison can be older than the sync's last wave, or than the commit that a person has synced. Acting on
    * it would end a sync that no other follows, so Argo CD compares again first.
    */
   async #intervene(ref: Key, signal: AbortSignal): Promise<void> {
     const cached = this.#store.get(ref);
-    if (cached === undefined || chooseIntervention(cached) === undefined) return;
+    if (cached === undefined || (await this.#choose(cached, signal)) === undefined) return;
     const options = { timeoutMs: REFRESH_TIMEOUT_MS, signal };
     const refresh = mergePatch({}, REFRESH);
     const { resourceVersion = '' } = (await this.#client.patch(applications, ref, refresh, { signal })).metadata;
@@ -90,7 +119,7 @@ export class ArgoCdWatcher {
       !this.#store.get(ref)?.metadata.annotations?.[REFRESH_ANNOTATION];
     if (!(await this.#store.waitFor(isRefreshed, options))) throw new Error('Argo CD has not refreshed it');
     const application = this.#store.get(ref);
-    const intervention = application && chooseIntervention(application);
+    const intervention = application && (await this.#choose(application, signal));
     if (application === undefined || intervention === undefined) return;
     const patch = mergePatch(application.metadata, PATCHES[intervention]);
     const written = await this.#client.patch(applications, ref, patch, { signal });

@@ -154,5 +154,9 @@ securityContext: {{ toJson $context }}
 {{/* An installation for some namespaces gets no rights in the others unasked. */}}
 {{- define "holdfast.hasArgoCdWatcher" -}}
 {{- $isFound := and (.Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Application") (not .Values.namespaces) }}
-{{- if and (ne (toString (.Values.argoCd).watcher) "false") (or (.Values.argoCd).namespace $isFound) }}true{{ end }}
+{{- if and (ne (toString (.Values.argoCd).watcher) "false") (or (include "holdfast.asksForArgoCdWatcher" .) $isFound) }}true{{ end }}
+{{- end }}
+
+{{- define "holdfast.asksForArgoCdWatcher" -}}
+{{- if or (.Values.argoCd).namespace (eq (toString (.Values.argoCd).watcher) "true") }}true{{ end }}
 {{- end }}

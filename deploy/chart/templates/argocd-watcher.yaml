@@ -3,6 +3,7 @@
 {{- /* Under Argo CD, nothing tells the chart where the Applications are, and a Role in a missing namespace would fail the sync. */}}
 {{- $namespace := (.Values.argoCd).namespace }}
 {{- $role := ternary "ClusterRole" "Role" (empty $namespace) }}
+{{- $isUnasked := not (include "holdfast.asksForArgoCdWatcher" .) }}
 {{- $name := "holdfast-argocd-watcher" }}
 apiVersion: v1
 kind: ServiceAccount
@@ -66,6 +67,9 @@ metadata:
     {{- include "holdfast.labels" $ | nindent 4 }}
 rules:
   - { apiGroups: [argoproj.io], resources: [applications], verbs: [get, list, watch, patch] }
+  {{- if $isUnasked }}
+  - { apiGroups: [apps], resources: [deployments], verbs: [get] }
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $role }}Binding
@@ -102,7 +106,7 @@ spec:
       containers:
         - name: watcher
           {{- include "holdfast.container" (merge (dict) $.Values.image (dict "tag" $.Chart.AppVersion)) | nindent 10 }}
-          args: [argocd-watcher, {{ ternary "--all-namespaces" (printf "--namespace=%s" $namespace) (empty $namespace) | quote }}]
+          args: [argocd-watcher, {{ ternary "--all-namespaces" (printf "--namespace=%s" $namespace) (empty $namespace) | quote }}{{ if $isUnasked }}, --only-holdfast{{ end }}]
           resources: {{ include "holdfast.fixedResources" (list $ "20m" "128Mi" "1Gi") }}
 {{- include "holdfast.networkPolicy" (dict "root" $ "name" $name "component" "argocd-watcher") }}
 {{- end }}

@@ -221,7 +221,18 @@ describe('rendering', () => {
   const ARGO_CD = ['--api-versions=argoproj.io/v1alpha1/Application'];
   test.each([
     ['does not run without Argo CD', {}, [], []],
-    ['runs where Argo CD is found', {}, ARGO_CD, ['ClusterRole', 'ClusterRoleBinding', '--all-namespaces']],
+    [
+      'runs where Argo CD is found',
+      {},
+      ARGO_CD,
+      ['ClusterRole', 'ClusterRoleBinding', '--all-namespaces', '--only-holdfast'],
+    ],
+    [
+      'covers all Deployments if asked',
+      { argoCd: { watcher: true } },
+      [],
+      ['ClusterRole', 'ClusterRoleBinding', '--all-namespaces'],
+    ],
     ['keeps to one namespace', { argoCd: { namespace: 'cd' } }, ARGO_CD, ['Role', 'RoleBinding', '--namespace=cd']],
     ['can be turned off', { argoCd: { watcher: false } }, ARGO_CD, []],
     ['does not run unasked for some namespaces', { namespaces: ['games'] }, ARGO_CD, []],
@@ -229,7 +240,7 @@ describe('rendering', () => {
     const objects = Object.values(await renderChart(cluster, { ...values, crds: { install: false } }, ...flags));
     const own = objects.filter(({ metadata }) => metadata.name === 'holdfast-argocd-watcher');
     const roles = own.map(({ kind }) => kind).filter((kind) => kind.includes('Role'));
-    expect([...roles, ...own.flatMap(({ spec }) => spec?.template?.spec.containers[0].args[1] ?? [])]).toEqual(
+    expect([...roles, ...own.flatMap(({ spec }) => spec?.template?.spec.containers[0].args.slice(1) ?? [])]).toEqual(
       expected,
     );
   });
