@@ -3,6 +3,7 @@ import type { ConfigMap, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { measureContent } from '../../kubernetes/config-maps.ts';
 import { plan } from '../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
+import { makeConditions, makeInput, makeView } from '../../test/support/fixtures/status.ts';
 import { newPod } from '../pods/new-pod.ts';
 import { conflictsWithRevision } from '../revisions/match-pod-template.ts';
 import { findEqualRevision, isRecorded, newControllerRevision, toRevisions } from '../revisions/revisions.ts';
@@ -119,6 +120,9 @@ const [ROLLING, IN_PLACE] = ['RollingUpdate', 'InplaceUpdate'];
 test.each<[string, string, PodTemplateSpec, PodTemplateSpec, 'own' | 'original', string, string]>([
   ['files', ROLLING, FILES, FILES, 'own', 'b', 'patch-images'],
   ['files', ROLLING, FILES, FILES, 'original', 'b', 'patch-images'],
+  ['aborted files', ROLLING, FILES, FILES, 'original', 'a', 'delete'],
+  ['aborted files', IN_PLACE, FILES, FILES, 'original', 'a', 'delete'],
+  ['aborted files', ROLLING, FILES, FILES, 'own', 'a', 'patch-images'],
   ['files and an image', ROLLING, FILES, using(uses.files('rules'), 'game:2'), 'own', 'b', 'delete'],
   ['renamed files', ROLLING, FILES, using(uses.files('rules-2')), 'own', 'b', 'delete'],
   ['renamed files', IN_PLACE, FILES, using(uses.files('rules-2')), 'original', 'b', 'delete'],
@@ -138,4 +142,22 @@ test.each<[string, string, PodTemplateSpec, PodTemplateSpec, 'own' | 'original',
   pod.spec = { ...pod.spec, ...created.spec };
   const workload = live === 'a' ? resolved(to, content('a'), spec) : next;
   expect(plan({ workload, revisions, pods: [pod] }).moves).toMatchObject([{ act }]);
+});
+
+test.each<[string, 'Aborted' | 'Progressing', object, boolean]>([
+  ['an abort', 'Aborted', { hash: 'b' }, true],
+  ['a rollback', 'Progressing', { hash: 'a', isRolledBack: true }, true],
+  ['a canary', 'Progressing', { hash: 'b' }, false],
+  ['an abort of something else', 'Aborted', { hash: 'a' }, false],
+])('during %s, the status names the pods that read the edited original', (_, phase, live, isNamed) => {
+  const stable = resolved(FILES, content('a'));
+  const revisions = toRevisions([record(stable, 1)]);
+  const pods = [{ ...aPod('r1').build(), spec: FILES.spec }, newPod(stable, revisions[0]!, 'lobby-new', 'id')];
+  const status = { config: { specHash: '', contents: [], implicit: [{ configMap: 'rules', ...live }] } };
+  const planInput = { revisions, pods, stableRevision: 'r1' };
+  const input = makeInput({ status, planInput, reached: true, counts: { updated: 0 } }, { view: makeView({ phase }) });
+  const conditions = makeConditions(input);
+  const advice = `Revert ConfigMap rules. These pods have no copy of it, and still read the edit: ${pods[0]!.metadata.name}.`;
+  expect(conditions.find(({ type }) => type === 'Degraded')?.message === advice).toBe(isNamed);
+  expect(JSON.stringify(conditions).includes('All pods are back')).toBe(phase === 'Aborted' && !isNamed);
 });

@@ -5,7 +5,7 @@ import { listConfigMapNames } from '../../config-maps/references.ts';
 import { type Content, isImplicit, slotsOf } from '../../config-maps/template.ts';
 import { findFailedRestart, restartRejectionOf } from '../../pods/in-place/admission.ts';
 import { type ContainerWrite, listContainerWrites } from '../../pods/in-place/container-writes.ts';
-import { isReload, type RevisionDiff } from '../../pods/in-place/diff.ts';
+import type { RevisionDiff } from '../../pods/in-place/diff.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 
@@ -16,11 +16,7 @@ function listWrites({ revisions, target, input }: PlanSnapshot, view: PodView, d
 }
 
 /** Returns why the pod cannot get the target's ConfigMaps. One that is older than an implicit content reads the user's ConfigMap. */
-function findMissingCopy(
-  { revisions, target, input }: PlanSnapshot,
-  { pod, revision }: PodView,
-  diff: RevisionDiff,
-): string | undefined {
+function findMissingCopy({ revisions, target, input }: PlanSnapshot, { pod, revision }: PodView): string | undefined {
   const [before, after] = [revision, target].map((name) => slotsOf(revisions.get(name)?.template ?? {}));
   const isLive = ({ configMap, hash }: Content): boolean =>
     input.workload.status?.config?.implicit?.some(
@@ -34,7 +30,7 @@ function findMissingCopy(
     if (next === undefined && !readsOriginal)
       return `it has a copy of ${old.configMap}, which no longer belongs to the revision`;
     if (next === undefined) continue;
-    const getsContent = readsOriginal ? !isRenamed && (isReload(diff) || isLive(next)) : next.hash === old.hash;
+    const getsContent = readsOriginal ? !isRenamed && isLive(next) : next.hash === old.hash;
     if (!getsContent) return 'it was created without a copy of its own';
   }
   return undefined;
@@ -42,7 +38,7 @@ function findMissingCopy(
 
 export function withInputRequirements(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
   if (diff.kind === 'other' || diff.kind === 'restart') return diff;
-  const missing = findMissingCopy(snapshot, view, diff);
+  const missing = findMissingCopy(snapshot, view);
   if (missing !== undefined) return { kind: 'other', where: 'the content of a ConfigMap', cause: missing };
   if (diff.kind !== 'images') return diff;
   const name = listWrites(snapshot, view, diff).find(({ obstacle }) => obstacle === 'noDigest')?.name;

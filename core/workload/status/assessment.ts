@@ -6,10 +6,11 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { ReleasedOrdinal } from '../../../crds/held-ordinals.ts';
 import type { PauseReason, Sequences } from '../../../crds/workload-status.ts';
+import { describeUnrevertedEdit } from '../../config-maps/originals.ts';
 import { readViewText } from '../../outcome/old-formats.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { describeScaleInHold } from '../../pods/held-ordinals.ts';
-import { revisionOf } from '../../pods/predicates.ts';
+import { isActive, revisionOf } from '../../pods/predicates.ts';
 import { describeStaleVariable } from '../../pods/replaced-ports.ts';
 import { rollbackWithWorldsCommand } from '../../pods/world-record.ts';
 import type { ReadyReason } from '../../reasons.ts';
@@ -76,6 +77,8 @@ export interface WorkloadAssessment {
   failingNodes: Finding | null;
   /** The same for host ports that the cluster has replaced. */
   staleVariable?: string;
+  /** The same for pods that read an edit of a ConfigMap, although it was aborted or rolled back. */
+  unrevertedEdit?: string;
   scaleInHold?: string;
   released: ReleasedOrdinal[];
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
@@ -130,10 +133,17 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     blockers: blockers.map((blocker) => ({ ...blocker, ...describePodBlocker(blocker, workload) })),
     failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
     staleVariable: workload.spec.hostPorts && describeStaleVariable(planInput.pods),
+    unrevertedEdit: workload.status?.config?.implicit && findUnrevertedEdit(input),
     scaleInHold: describeScaleInHold(workload, planInput.pods),
     released: listReleased(planInput),
     isBlockedByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
+}
+
+function findUnrevertedEdit({ planInput, view }: StatusInput): string | undefined {
+  const { workload, pods, revisions, stableRevision } = planInput;
+  const stable = view?.phase === 'Aborted' ? revisions.find(({ name }) => name === stableRevision) : undefined;
+  return describeUnrevertedEdit(workload, pods.filter(isActive), stable?.template);
 }
 
 function describeBlocker(blocker: Omit<Blocker, 'reason'>): Omit<Finding, 'reason'> {

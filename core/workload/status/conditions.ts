@@ -195,11 +195,15 @@ function describeReleasedAbort({ view, plan, blockers }: WorkloadAssessment, zon
 }
 
 /** Says how far the pods have returned from an aborted revision, and what they wait for. */
-function describeReturn({ plan, blockers, updateRevision }: WorkloadAssessment, left: number): string[] {
+function describeReturn(
+  { plan, blockers, updateRevision, unrevertedEdit }: WorkloadAssessment,
+  left: number,
+): string[] {
   const wait = blockers.find(({ isNotice }) => !isNotice);
   const obstacle = plan.trouble?.reason === 'ServerSilent' ? plan.trouble : left > 0 ? wait : undefined;
   const pods = left === 1 ? '1 pod still runs' : `${left} pods still run`;
-  const progress = left > 0 ? [`${pods} ${updateRevision}`] : plan.reached ? ['All pods are back'] : [];
+  const progress =
+    left > 0 ? [`${pods} ${updateRevision}`] : plan.reached ? [unrevertedEdit ?? 'All pods are back'] : [];
   return obstacle === undefined ? progress : [...progress, toSummary(obstacle.message)];
 }
 
@@ -246,6 +250,8 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   // In the other conditions, an abort or a missed deadline would hide why the game is down.
   if (assessment.plan.trouble?.reason === 'WaitsForVolume') return { status: 'True', ...assessment.plan.trouble };
   if (assessment.failingNodes !== null) return { status: 'True', ...assessment.failingNodes };
+  if (assessment.unrevertedEdit)
+    return { status: 'True', reason: 'ConfigMapNotReverted', message: assessment.unrevertedEdit };
   if (assessment.staleVariable)
     return { status: 'True', reason: 'HostPortReplaced', message: assessment.staleVariable };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
