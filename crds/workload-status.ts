@@ -220,6 +220,10 @@ export const workloadStatusFields = {
       'The revisions that were stable before `currentRevision`, the latest first, without those that were rolled ' +
         'back. A return to the first is a rollback, and runs no steps.',
     ),
+  isRevert: z
+    .boolean()
+    .optional()
+    .describe('`updateRevision` is a rollback that keeps later edits of unlisted ConfigMaps.'),
   updateRevision: z
     .string()
     .max(253)

@@ -100,7 +100,9 @@ async function ensureRevision(context: RecordContext): Promise<Recorded> {
   if (isRecorded(revisions, equal, workload.spec.template)) return { object: existing, all: owned, collisions };
   // When the spec returns to an earlier template, its revision keeps its name and becomes the newest.
   const revision = isRecorded(revisions, equal) ? existing.revision : nextRevisionNumber(owned);
-  const annotations = recordImplicit(workload.spec.template, implicitContentsOf(workload.spec.template));
+  // A revision that stands in for an edit keeps its own contents.
+  const contents = [existing, workload.spec.template].flatMap(implicitContentsOf);
+  const annotations = recordImplicit(workload.spec.template, contents);
   const patch = mergePatch(existing.metadata, { revision, ...(annotations && { metadata: { annotations } }) });
   const patched = await ports.client.patch(controllerRevisions, existing.metadata, patch, { signal });
   return { object: patched, all: [...owned.filter((other) => other !== existing), patched], collisions };

@@ -27,6 +27,9 @@ export function listContentChanges(from: PodTemplateSpec, to: PodTemplateSpec): 
   return pairs.filter(({ before, after }) => before?.hash !== after?.hash);
 }
 
+export const listChangedNames = (from: PodTemplateSpec, to: PodTemplateSpec): string[] =>
+  listContentChanges(from, to).map(({ before, after }) => (after ?? before)!.configMap);
+
 export type KeyChanges = Record<'added' | 'changed' | 'removed', string[]>;
 
 type Data = Pick<ConfigMap, 'data' | 'binaryData'>;

@@ -41,3 +41,12 @@ test("the edit of a failed member's ConfigMap does not let the next member in", 
   const release = twoStages(['a-1', 'a-2', 'b-1']).settle().set('a-1', { state: 'Failed' }).settle();
   expect(release.set('a-1', { state, hadFailed, revision }).settle().sent).toEqual(['admit a-1']);
 });
+
+test.each([
+  [true, 'Back'],
+  [false, 'Forward'],
+])('a new revision with isRevert %s counts as %s', (isRevert, change) => {
+  const release = new ReleaseScenario([stageOf('a')], ['a-1']).settle().finishAll();
+  release.editMember('a-1', '3').set('a-1', { isRevert });
+  expect(release.editSpec({ version: '3' }).settle().status.revisions).toMatchObject([{ change }]);
+});

@@ -90,6 +90,7 @@ function judgeGameMember(workload: GameWorkload): Judgment {
   judgment.oldServers = judgeOldServers(workload);
   const held = recordedHoldsOf(workload).filter(({ revision = updateRevision }) => revision !== updateRevision);
   if (held.length > 0) judgment.heldOrdinals = held.map(({ ordinal }) => ordinal);
+  if (status.isRevert) judgment.isRevert = true;
   if (judgment.gate === undefined) return judgment;
   if (judgment.state === 'Waiting' && updatesOnlyReleased(status))
     return { ...judgment, state: 'Current', gate: undefined, hasWaitingZones: true };

@@ -120,7 +120,7 @@ function isNew(draft: Draft, member: Member): boolean {
 function classify({ released, previous }: MemberRecord, member: Member): MemberRecord['change'] {
   const { template, stable, gate } = member;
   if (template === released) return template === stable && gate === undefined ? undefined : 'Back';
-  if (template === previous) return 'Back';
+  if (template === previous || (member.isRevert && previous !== undefined)) return 'Back';
   return released === undefined && template === stable ? 'Created' : 'Forward';
 }
 

@@ -69,6 +69,8 @@ export interface Judgment {
   hasWaitingZones?: true;
   /** Its rollout returns to a revision that was stable earlier, without steps. */
   isRollingBack?: boolean;
+  /** Its template is a new revision, but only takes back the last version. */
+  isRevert?: boolean;
   /** It has an available pod, or is a VM that is ready. */
   isServing: boolean;
   /** It has the pods that it needs, which may be none. */

@@ -19,12 +19,13 @@ import { queryAnnotation } from '../players/recorded-query.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate, equalTemplates } from '../pods/normalize-template.ts';
 import { equalGameTemplates } from '../pods/variable-order.ts';
-import { findRestartHold, type HoldStatus } from '../rollout/restart-hold.ts';
 import { versionOf } from '../rollout/skip-steps.ts';
+import { readSummaries } from '../rollout/summary.ts';
 import { shortHash } from '../util/hash.ts';
 import { validLabels } from '../util/label-syntax.ts';
 import { type Fields, fieldsOf, isFields } from '../util/plain-json.ts';
 import { LAST_APPLIED_ANNOTATION, REVISION_HASH_LABEL, REVISION_KIND_ANNOTATION } from '../well-known-keys.ts';
+import { findStandIn, type StandInStatus } from './stand-in.ts';
 
 /** A revision name must fit in a pod's label value. */
 const MAX_NAME_LENGTH = 63;
@@ -35,6 +36,8 @@ const HOLDFAST_PREFIX = 'holdfast.dev/';
 export interface RecordedRevision extends Revision {
   /** RFC 3339, whole seconds. */
   createdAt: string;
+  /** Whether one of its last rollouts has completed. Absent if none has ended. */
+  hasCompleted?: boolean;
   /**
    * Set while the revision is being deleted. It stays readable until its finalizers are removed, but the deletion
    * cannot be undone.
@@ -78,6 +81,14 @@ function parseData(data: unknown): unknown {
   }
 }
 
+const outcomeCache = new WeakMap<ControllerRevision, Pick<RecordedRevision, 'hasCompleted'>>();
+
+const readOutcome = (revision: ControllerRevision): Pick<RecordedRevision, 'hasCompleted'> =>
+  outcomeCache.getOrInsertComputed(revision, () => {
+    const outcomes = readSummaries(revision).map(({ outcome }) => outcome);
+    return outcomes.length === 0 ? {} : { hasCompleted: outcomes.includes('Completed') };
+  });
+
 /** Parses the objects, skips unreadable ones and sorts by ascending revision number. */
 export function toRevisions(objects: ControllerRevision[]): RecordedRevision[] {
   const revisions = objects.flatMap((object) => {
@@ -85,7 +96,7 @@ export function toRevisions(objects: ControllerRevision[]): RecordedRevision[] {
     if (template === null) return [];
     const { name, creationTimestamp: createdAt = '', deletionTimestamp, finalizers = [] } = object.metadata;
     const deletion: Partial<RecordedRevision> = deletionTimestamp === undefined ? {} : { terminating: { finalizers } };
-    return [{ name, number: object.revision, template, createdAt, ...deletion }];
+    return [{ name, number: object.revision, template, createdAt, ...readOutcome(object), ...deletion }];
   });
   return revisions.sort(byNumber);
 }
@@ -108,7 +119,7 @@ const isCoveredBy = (template: PodTemplateSpec, other: PodTemplateSpec): boolean
  * 2. The earliest created, regardless of its current number.
  * 3. A terminating revision in `referenced`. Pods keep its name, and it is recreated under that name later.
  *    A finalizer can keep it for days, and a new name would start a rollout.
- * While the rollout in `status` holds restarts back, a restart of its target is that target.
+ * While a restart or an edit has to wait for the rollout in `status`, the result is that of `findStandIn`.
  * A revision that only lacks implicit contents is equal, and then adopts them. So neither an upgrade nor new canary steps
  * start a rollout. An old one adopts nothing if its template has had contents, or an edit could pass for a rollback.
  * Observing and recording must both use this function, or they could disagree and loop.
@@ -117,7 +128,7 @@ export function findEqualRevision<R extends RecordedRevision>(
   revisions: R[],
   template: PodTemplateSpec,
   referenced: ReadonlySet<string>,
-  status: HoldStatus | undefined,
+  status: StandInStatus | undefined,
 ): R | null {
   const newest = findNewestActive(revisions);
   const find = (isEqual: typeof equalTemplates): R | undefined => {
@@ -133,12 +144,7 @@ export function findEqualRevision<R extends RecordedRevision>(
   };
   // A history may have a revision for each order, and a revert must return to the one that it names.
   const equal = find(equalTemplates) ?? find(equalGameTemplates) ?? null;
-  if (findRestartHold(status) === undefined || (equal && equal.name === status?.currentRevision)) return equal;
-  const held = revisions.find(({ name }) => name === status?.updateRevision);
-  if (held === undefined || !isCoveredBy(held.template, template)) return equal;
-  return equalGameTemplates(versionOf(withoutImplicit(held.template)), versionOf(withoutImplicit(template)))
-    ? held
-    : equal;
+  return findStandIn(revisions, template, equal?.name, status) ?? equal;
 }
 
 /** Until the ConfigMaps have been read for an edited spec, the workload stays with the revision that it had. */
@@ -158,7 +164,7 @@ const findNewestActive = <R extends RecordedRevision>(revisions: R[]): R | undef
   revisions.filter(isActive).sort(byNumber).at(-1);
 
 /**
- * Whether the revision exists, is the newest, and has the implicit contents of `template`.
+ * Whether the revision exists, is the newest, and has a content for each implicit ConfigMap of `template`.
  * An older revision that is reused must be renumbered first. A
  * terminating revision counts as recorded: it cannot become the newest, so waiting for that would never end.
  */
@@ -170,7 +176,9 @@ export const isRecorded = (
   revision !== null &&
   (!isActive(revision) ||
     (findNewestActive(revisions)?.name === revision.name &&
-      (template === undefined || isCoveredBy(template, revision.template))));
+      implicitContentsOf(template ?? {}).every(({ configMap }) =>
+        implicitContentsOf(revision.template).some((each) => each.configMap === configMap),
+      )));
 
 /** The names of the revisions that the workload references: the stable revision and those in its status. */
 export function getReferencedRevisionNames(

@@ -3,6 +3,8 @@
 import type { Canary } from '../../crds/canary.ts';
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { listChangedNames } from '../config-maps/keys.ts';
+import { implicitContentsOf, withoutImplicit } from '../config-maps/template.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../pods/in-place/diff.ts';
 import type { SkipReason } from './types.ts';
 
@@ -19,7 +21,8 @@ export function findSkipReason(canary: Canary, history: StableHistory, target: s
   if (target === history.stable) return undefined;
   const index = findPrevious(history, target);
   const between = history.previous.slice(0, Math.max(0, index));
-  const versions = between.filter((name, at) => !isSameVersion(history, name, between[at - 1] ?? history.stable));
+  const relevant = ignoreKeptContents(history, target);
+  const versions = between.filter((name, at) => !isSameVersion(relevant, name, between[at - 1] ?? history.stable));
   if (index >= 0 && versions.length < (canary.rollbackWindow?.revisions ?? 1)) return 'rollback';
   const isRestart = canary.skipStepsOnRestart && isSameVersion(history, history.stable, target);
   return isRestart ? 'skipStepsOnRestart' : undefined;
@@ -42,13 +45,27 @@ export function previousAfter(history: StableHistory, next: string): string[] {
  * Unlike `isRollback`, this needs only the status, and also holds beyond `rollbackWindow`, where the steps run.
  */
 export const targetsFormerStable = (status: Partial<GameWorkloadStatus> = {}): boolean =>
-  status.previousRevisions?.includes(status.updateRevision ?? '') === true;
+  status.isRevert === true || status.previousRevisions?.includes(status.updateRevision ?? '') === true;
+
+/** A revert does not take back the edits of a shared ConfigMap. Those that `target` has in common with the stable revision have passed. */
+function ignoreKeptContents(history: StableHistory, target: string): StableHistory {
+  const [from, to] = [history.stable, target].map((name) => history.templates.get(name));
+  if (from === undefined || to === undefined || implicitContentsOf(to).length === 0) return history;
+  const isKept = (name: string): boolean =>
+    implicitContentsOf(from).some(({ configMap }) => configMap === name) && !listChangedNames(from, to).includes(name);
+  const listOthers = (template: PodTemplateSpec): string =>
+    JSON.stringify(implicitContentsOf(template).filter(({ configMap }) => !isKept(configMap)));
+  const isEqual = (left: PodTemplateSpec, right: PodTemplateSpec): boolean =>
+    history.isEqual(withoutImplicit(left), withoutImplicit(right)) && listOthers(left) === listOthers(right);
+  return { ...history, isEqual };
+}
 
 /** A revert in Git keeps the annotation of a restart in between, so its template is that of no earlier revision. */
 function findPrevious(history: StableHistory, target: string): number {
   const { stable, previous } = history;
   if (previous.includes(target) || isSameVersion(history, stable, target)) return previous.indexOf(target);
-  return previous.findIndex((name) => isSameVersion(history, name, target));
+  const relevant = ignoreKeptContents(history, target);
+  return previous.findIndex((name) => isSameVersion(relevant, name, target));
 }
 
 /** Whether the revisions differ at most in a restart. */

@@ -1,6 +1,7 @@
 /** Keeps a game workload's `status.previousRevisions`, and finds from it why the next rollout skips its steps. */
 import { MAX_PREVIOUS_REVISIONS } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { implicitContentsOf } from '../config-maps/template.ts';
 import { equalTemplates } from '../pods/normalize-template.ts';
 import { findSkipReason, previousAfter, type StableHistory } from '../rollout/skip-steps.ts';
 import { readSummary } from '../rollout/summary.ts';
@@ -15,6 +16,14 @@ const MIN_KEPT = 10;
 
 export const findWorkloadSkipReason = (input: Input & { updateRevision: string }): SkipReason | undefined =>
   findSkipReason(input.workload.spec.updateStrategy?.canary ?? {}, readStableHistory(input), input.updateRevision);
+
+/** Whether a new revision only takes back the last version, and keeps the implicit contents that have passed since. */
+export function isRevert(input: Input & { updateRevision: string }): boolean {
+  const history = readStableHistory(input);
+  const { updateRevision: target } = input;
+  if (implicitContentsOf(history.templates.get(target) ?? {}).length === 0) return false;
+  return !history.previous.includes(target) && findSkipReason({}, history, target) === 'rollback';
+}
 
 /** The stored status may still have the stable revision before `stableRevision`. */
 export function readStableHistory(input: Input): StableHistory {

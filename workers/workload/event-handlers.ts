@@ -46,6 +46,7 @@ import {
   pausesProjection,
   podProjection,
   progressProjection,
+  standInProjection,
   workloadProjection,
 } from './projections.ts';
 import { ownerKey, workloadKey } from './queue-keys.ts';
@@ -89,7 +90,7 @@ function onWorkloadChange(
   if (change.kind === 'modified' && !isConfigChanging(object) && hasChanged(change, configProjection))
     queue.enqueue(key, 'resync', 'object');
   if (
-    [workloadProjection, pausesProjection, holdsProjection, isOptedIn].some((project) =>
+    [workloadProjection, pausesProjection, holdsProjection, standInProjection, isOptedIn].some((project) =>
       hasChanged<GameWorkload>(change, project),
     )
   )

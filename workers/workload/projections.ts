@@ -20,6 +20,8 @@ import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { SILENT_ANNOTATION } from '../../core/pods/silent-game.ts';
 import { EARLY_BACKUP_ANNOTATION } from '../../core/restic/on-stop.ts';
+import { isReturning } from '../../core/revisions/stand-in.ts';
+import { findRestartHold } from '../../core/rollout/restart-hold.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import {
@@ -142,3 +144,9 @@ export const hookRunProjection = (run: HookRun): string =>
 /** Covers only whether the node is Ready and whether it is being emptied, so that heartbeats are ignored. */
 export const nodeProjection = (node: Node): string =>
   JSON.stringify([node.metadata.uid, findCondition(node.status?.conditions, 'Ready')?.status, findLeavingTaints(node)]);
+
+/** An edit of an implicit ConfigMap may be waiting for one of these to change, and nothing else would start its rollout. */
+export const standInProjection = ({ status }: GameWorkload): string =>
+  status?.config?.implicit === undefined
+    ? ''
+    : [status.updateRevision === status.currentRevision, findRestartHold(status), isReturning(status)].join();

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, NOW, revision } from '../../../test/support/fixtures/pods.ts';
+import { newControllerRevision, toRevisions } from '../../revisions/revisions.ts';
+import { ROLLOUT_SUMMARY_ANNOTATION } from '../../well-known-keys.ts';
 import { planNextStep } from '../in-place/next-step.ts';
 import type { Revision } from '../new-pod.ts';
 import { keepsProgram } from './aborted-program.ts';
@@ -38,4 +40,47 @@ test.each([
   const change = { from: patchedTo.template, to: stable, isLoadOnly: keepsProgram(workload, revisions, pod, 'r1') };
   const patched = planNextStep(pod, change, NOW).images.map(([name]) => name);
   expect(patched).toEqual(restarts ? [LOADER_CONTAINER, 'game'] : [LOADER_CONTAINER]);
+});
+
+const ended = (source: Revision, outcome: string): Revision => {
+  const object = newControllerRevision(
+    { ...workload, spec: { template: source.template } },
+    source.number,
+    source.name,
+  );
+  object.metadata.annotations![ROLLOUT_SUMMARY_ANNOTATION] = JSON.stringify({ outcome });
+  return { ...toRevisions([object])[0]!, ...source };
+};
+
+test.each<[string, boolean, Revision, Revision, object?]>([
+  ['an aborted revision', true, ended(r2, 'Aborted'), r2],
+  ['a revision whose rollout has yet to close', true, r2, r2],
+  ['a revision that was aborted before the stable one', true, ended(r0, 'Aborted'), r1],
+  ['the stable revision', false, r1, r2],
+  ['the first revision, which had no rollout', false, r0, r1],
+  ['a revision that completed and was rolled back', false, ended(r2, 'Completed'), r1],
+  [
+    'a revision that passed before it was superseded',
+    false,
+    ended(r0, 'Superseded'),
+    r1,
+    { previousRevisions: ['r0'] },
+  ],
+  ['an aborted revision with the image of the fix', false, { ...ended(r2, 'Aborted'), template: r3.template }, r1],
+])('a later version restarts a pod that was created from %s: %s', (_, restarts, createdFrom, patchedTo, status) => {
+  const revisions = [r0, r1, r2, r3].map((each) => (each.name === createdFrom.name ? createdFrom : each));
+  const [pod, owner] = [
+    aPatchedPod(createdFrom, patchedTo),
+    { ...workload, status: { ...workload.status, ...status } },
+  ];
+  const allowance = { revision: 'r3', partition: 0, paused: false };
+  const { moves } = plan({ workload: owner, revisions, pods: [pod], updateRevision: 'r3', allowance });
+  expect(moves).toMatchObject([restarts ? { act: 'close-gate' } : { act: 'patch-images', isHot: true }]);
+  expect(keepsProgram(owner, revisions, pod, 'r3')).toBe(!restarts);
+});
+
+test('a pod that 0.9.0 has left with an aborted program is not restarted without an update', () => {
+  const [revisions, pods] = [[r1, ended(r2, 'Aborted')], [aPatchedPod(r2, r1)]];
+  const allowance = { revision: 'r1', partition: 0, paused: false };
+  expect(plan({ workload, revisions, pods, updateRevision: 'r1', allowance }).moves).toEqual([]);
 });

@@ -20,7 +20,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { toStoredCommands } from '../hook-commands.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessPrewarm } from '../plan/prewarm-hold.ts';
-import { readStableHistory } from '../skip-steps.ts';
+import { isRevert, readStableHistory } from '../skip-steps.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails, listPodWaits } from './conditions.ts';
@@ -64,6 +64,7 @@ export function computeStatusWithoutLists(input: StatusInput): GameWorkloadStatu
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
     currentRevision: stableRevision,
     updateRevision,
+    isRevert: isRevert(input.planInput) || undefined,
     collisionCount: input.collisionCount ?? previous.collisionCount,
     labelSelector: formatLabelSelector(workload.spec.selector),
     conditions: isAwaitingRolloutView(input)

@@ -1583,6 +1583,9 @@ spec:
                   items:
                     type: string
                     maxLength: 253
+                isRevert:
+                  description: "`updateRevision` is a rollback that keeps later edits of unlisted ConfigMaps."
+                  type: boolean
                 updateRevision:
                   description: Name of the ControllerRevision for the current `spec.template`.
                   type: string
@@ -3666,6 +3669,9 @@ spec:
                   items:
                     type: string
                     maxLength: 253
+                isRevert:
+                  description: "`updateRevision` is a rollback that keeps later edits of unlisted ConfigMaps."
+                  type: boolean
                 updateRevision:
                   description: Name of the ControllerRevision for the current `spec.template`.
                   type: string
