@@ -131,6 +131,7 @@ status:
   currentRevision: lobby-5d9755c8cc
   previousRevisions: [lobby-6b8f7d4c9]
   updateRevision: lobby-65bb57b6b5
+  isRevert: true
   collisionCount: 0
   labelSelector: app=lobby
   conditions:

@@ -145,6 +145,7 @@ status:
   currentRevision: world-5d9755c8cc
   previousRevisions: [world-6b8f7d4c9]
   updateRevision: world-65bb57b6b5
+  isRevert: true
   collisionCount: 1
   labelSelector: app=world
   conditions:
