@@ -94,6 +94,8 @@ export const OUTDATED_LABEL = 'holdfast.dev/outdated';
 export const CLOSED_LABEL = 'holdfast.dev/closed';
 /** On a free or claimed pod of a fleet's canary: its revision's share of the new matches, as a percentage or a number of pods. */
 export const SHARE_ANNOTATION = 'holdfast.dev/canary-share';
+/** Beside the share, until the canary has started a match with it. An idle canary then gets the next match. */
+export const FIRST_MATCH_ANNOTATION = 'holdfast.dev/awaits-first-match';
 /** The ServiceAccount of pods with `fleet.agonesSdk`, its ClusterRole, and the admission policy that limits it. */
 export const AGONES_SDK_ACCOUNT = 'holdfast-agones-sdk';
 /** Custom verbs on pods. They grant nothing, and tell the policies whose `patch` to limit: a claimant's, and a sidecar's. */

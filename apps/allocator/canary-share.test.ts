@@ -1,7 +1,14 @@
 import { fromJson, type JsonObject } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 import { pickPod } from '../../core/claims/pick.ts';
-import { LEAVING_LABEL, OPEN_LABEL, SHARE_ANNOTATION, VALUES_ANNOTATION } from '../../crds/api.ts';
+import {
+  CLOSED_LABEL,
+  FIRST_MATCH_ANNOTATION,
+  LEAVING_LABEL,
+  OPEN_LABEL,
+  SHARE_ANNOTATION,
+  VALUES_ANNOTATION,
+} from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aSharedPod } from '../../test/support/fixtures/claims.ts';
 import { merge } from '../../test/support/strategic-merge.ts';
@@ -10,6 +17,7 @@ import { readAllocation } from './request.ts';
 
 const ROOM = { counters: { rooms: { minAvailable: 1 } } };
 const ONE_ROOM = [{ gameServerState: 'ALLOCATED', ...ROOM }, ROOM];
+const TAKE_ROOM = { rooms: { action: 'Increment', amount: 1 } };
 const REQUESTS = 2_000;
 
 function aServer(base: { build(): Pod }, { share = '', fleet = 'rooms', labels = {} } = {}): Pod {
@@ -25,12 +33,19 @@ const [FREE, USED] = [aServer(aFreePod('r1')), aServer(aClaimedPod('r1'))];
 const aCanary = (share = '10%', base = aFreePod('r2'), labels = {}): Pod => aServer(base, { share, labels });
 
 /** The percentage of the requests that get a canary pod, to the nearest 5. */
-function measure(pods: Pod[], gameServerSelectors: JsonObject[] = [], labels = {}, counters = {}): number {
+function measure(
+  pods: Pod[],
+  gameServerSelectors: JsonObject[] = [],
+  labels = {},
+  counters = {},
+  beingClaimed?: Pod,
+): number {
   const message = fromJson(AllocationRequestSchema, { gameServerSelectors, metadata: { labels }, counters });
   const request = readAllocation(message, undefined, { idKey: '', listName: 'matches' });
+  const reservedOn = (pod: Pod) => (pod === beingClaimed ? [{ id: 'earlier' }] : []);
   const picks = Array.from({ length: REQUESTS }, (_, index) => {
     const claim = { ...request, id: `match-${index}` };
-    return pickPod({ ...request, claim, pods, reservedOn: () => [], isAvoided: () => false, random: 0 })!;
+    return pickPod({ ...request, claim, pods, reservedOn, isAvoided: () => false, random: 0 })!;
   });
   const { length } = picks.filter(({ metadata }) => metadata.annotations![SHARE_ANNOTATION]);
   return 5 * Math.round((20 * length) / REQUESTS);
@@ -51,7 +66,56 @@ test.each<[string, Pod[], JsonObject[]]>([
 
 test('a request that takes a room on any server of the fleet names none', () => {
   const selectors = [{ gameServerState: 'ALLOCATED', matchLabels: { 'agones.dev/fleet': 'rooms' } }, {}];
-  expect(measure([USED, aCanary()], selectors, {}, { rooms: { action: 'Increment', amount: 1 } })).toBe(10);
+  expect(measure([USED, aCanary()], selectors, {}, TAKE_ROOM)).toBe(10);
+});
+
+const RANKED = { mode: 'ranked' };
+
+test.each<[string, JsonObject, object]>([
+  ['a label', { matchLabels: RANKED }, {}],
+  ['a label that the request gives too', { matchLabels: RANKED }, RANKED],
+  ['an expression', { matchExpressions: [{ key: 'mode', operator: 'In', values: ['ranked'] }] }, {}],
+])('%s in the selectors of both states names no server', (_, selector, given) => {
+  const selectors = [{ ...selector, gameServerState: 'ALLOCATED' }, selector];
+  const measureUsed = (labels: object, more = {}): number => {
+    const used = aCanary('10%', aClaimedPod('r2'), { ...RANKED, ...labels });
+    return measure([aServer(aFreePod('r1'), { labels: RANKED }), used], selectors, given, more);
+  };
+  expect(measureUsed({}, TAKE_ROOM)).toBe(10);
+  for (const key of [CLOSED_LABEL, LEAVING_LABEL]) expect(measureUsed({ [key]: 'true' }, TAKE_ROOM)).toBe(0);
+  expect(measureUsed({ [CLOSED_LABEL]: 'true' })).toBe(100);
+});
+
+test('a request that takes a room stays in a world that it could start on any free server', () => {
+  const matchLabels = { world: 'w7' };
+  const selectors: JsonObject[] = [{ gameServerState: 'ALLOCATED', matchLabels }, { matchLabels }, {}];
+  const world = aCanary('10%', aClaimedPod('r2'), matchLabels);
+  expect(measure([FREE, world], selectors, matchLabels, TAKE_ROOM)).toBe(100);
+});
+
+test.each<[string, JsonObject]>([
+  ['label', { matchLabels: { party: 'p7' } }],
+  ['expression', { matchExpressions: [{ key: 'party', operator: 'Exists' }] }],
+])("the share takes no request from its party's server, which a %s selects", (_, selector) => {
+  const party = aServer(aClaimedPod('r1'), { labels: { party: 'p7' } });
+  const selectors = [{ ...ONE_ROOM[0], ...selector }, {}];
+  expect(measure([party, FREE, aCanary()], selectors, {}, TAKE_ROOM)).toBe(0);
+  expect(measure([FREE, aCanary()], selectors, {}, TAKE_ROOM)).toBe(10);
+});
+
+test('the share divides the requests that lock a server by a label', () => {
+  const labels = { open: 'true' };
+  const selectors: JsonObject[] = [{ gameServerState: 'ALLOCATED', matchLabels: labels }, {}];
+  expect(measure([aServer(aClaimedPod('r1'), { labels }), aCanary()], selectors, { open: 'false' })).toBe(10);
+});
+
+test('a canary that awaits its first match gets the next one, and no second', () => {
+  const mark = (pod: Pod) => merge(pod, { metadata: { annotations: { [FIRST_MATCH_ANNOTATION]: 'true' } } }) as Pod;
+  const [free, starting] = [mark(aCanary()), mark(aCanary())];
+  expect(measure([FREE, USED, free])).toBe(100);
+  expect(measure([FREE, USED, free], ONE_ROOM)).toBe(100);
+  expect(measure([FREE, free, mark(aCanary('10%', aClaimedPod('r2')))])).toBe(10);
+  expect(measure([FREE, free, starting], [], {}, {}, starting)).toBe(10);
 });
 
 test('a number of canary pods is a share of all pods of its fleet', () => {

@@ -1,4 +1,5 @@
 /** Turns the selectors of Agones' protocol into tests of a pod. */
+import { isDeepStrictEqual } from 'node:util';
 import { create } from '@bufbuild/protobuf';
 import { FLEET_LABEL, viewMetadata } from '../../core/claims/agones-view.ts';
 import { listClaimIds } from '../../core/claims/matches.ts';
@@ -43,14 +44,16 @@ export function readSelectors(
     throw invalid(selectors[MAX_SELECTORS]![0], `a request may have at most ${MAX_SELECTORS} selectors`);
   // READY is also what a selector without a state says, and such a caller wants a used server to go first.
   const mayJoin = selectors.some(([, selector]) => asksForUsed(selector));
-  const labelTests = selectors.map(([field, selector]) => readLabels(selector, field));
+  const all = selectors.map(([, selector]) => selector);
+  const free = all.filter((selector) => !asksForUsed(selector));
+  const purposes = all.map((selector) => findPurpose(selector, free, labels, actions));
   const toSelector = ([field, selector]: [string, GameServerSelector], index: number): Selector => {
     // Agones' defaults add an empty one, which asks for nothing.
     if (selector.players?.minAvailable || selector.players?.maxAvailable)
       throw unsupported(`${field}.players`, 'declare a list in spec.fleet.lists instead');
     const claimList = entryOf(selector.lists, listName);
     const tests = [
-      labelTests[index]!,
+      readLabels(selector, field),
       ...readValueSelectors(selector, field, listName),
       ...readImpliedRoom(actions),
       ...(claimList ? [readMatchList(claimList)] : []),
@@ -62,14 +65,30 @@ export function readSelectors(
       world: (candidate) => matchesLabelSelector({ matchLabels: selector.matchLabels }, labelsOf(candidate)),
       server: (candidate) => candidate.isJoin && matches(candidate),
     };
-    const findTwin = (candidate: Candidate): number =>
-      selectors.findIndex(
-        ([, other], at) => asksForUsed(other) !== asksForUsed(selector) && labelTests[at]!(candidate),
-      );
-    return { matches, names: names[findPurpose(selector, labels, actions)], findTwin };
+    const listTwins = (): number[] => all.flatMap((other, at) => (areTwins(selector, other, labels) ? at : []));
+    return { matches, names: names[purposes[index]!], listTwins };
   };
-  const worldLabels = selectors.find(([, selector]) => findPurpose(selector, labels, actions) === 'world')?.[1].matchLabels;
+  const worldLabels = all[purposes.indexOf('world')]?.matchLabels;
   return { selectors: selectors.map(toSelector), mayJoin, worldLabels };
+}
+
+/** The request changes the label, so that the selector stops matching its server. */
+const isLock = (key: string, { matchLabels }: GameServerSelector, labels: Labels): boolean =>
+  Object.hasOwn(labels, key) && labels[key] !== matchLabels[key];
+
+const hasExpression = ({ matchExpressions }: GameServerSelector, { key, operator, values }: LabelExpression): boolean =>
+  matchExpressions.some(
+    (each) =>
+      each.key === key && each.operator === operator && isDeepStrictEqual(new Set(each.values), new Set(values)),
+  );
+
+/** A draw never leaves a fleet, so that label makes no difference. */
+function areTwins(a: GameServerSelector, b: GameServerSelector, labels: Labels): boolean {
+  const isPartOf = (one: GameServerSelector, other: GameServerSelector): boolean =>
+    Object.entries(one.matchLabels).every(
+      ([key, value]) => key === FLEET_LABEL || other.matchLabels[key] === value || isLock(key, one, labels),
+    ) && one.matchExpressions.every((each) => hasExpression(other, each));
+  return asksForUsed(a) !== asksForUsed(b) && isPartOf(a, b) && isPartOf(b, a);
 }
 
 /**
@@ -79,17 +98,30 @@ export function readSelectors(
  */
 type Purpose = 'room' | 'world' | 'server';
 
-function findPurpose(selector: GameServerSelector, labels: Labels, actions: Actions | undefined): Purpose {
+/** `free` are the request's selectors of free servers. */
+function findPurpose(
+  selector: GameServerSelector,
+  free: GameServerSelector[],
+  labels: Labels,
+  actions: Actions | undefined,
+): Purpose {
   const { matchLabels, matchExpressions, counters, lists } = selector;
   if (!asksForUsed(selector)) return 'room';
   const hasValue = Object.values(lists).some(({ containsValue }) => containsValue !== '');
   if (hasValue || Object.hasOwn(matchLabels, GAME_SERVER_LABEL)) return 'server';
   const given = Object.keys(matchLabels).filter((key) => Object.hasOwn(labels, key));
-  const locks = given.some((key) => labels[key] !== matchLabels[key]);
+  const locks = given.some((key) => isLock(key, selector, labels));
   if (locks || Object.keys({ ...counters, ...lists }).length > 0) return 'room';
-  if (given.length > 0) return 'world';
-  const isAnyServer = matchExpressions.length === 0 && Object.keys(matchLabels).every((key) => key === FLEET_LABEL);
-  return isAnyServer && actions !== undefined && takesRoom(actions) ? 'room' : 'server';
+  // What a free server has cannot name one in use, unless the request also gives it to a server that lacks it.
+  const isCommon = (key: string): boolean => {
+    const { length } = free.filter((each) => each.matchLabels[key] === matchLabels[key]);
+    return key === FLEET_LABEL || (length > 0 && (length === free.length || !given.includes(key)));
+  };
+  const isAnyServer =
+    Object.keys(matchLabels).every(isCommon) &&
+    matchExpressions.every((expression) => free.some((each) => hasExpression(each, expression)));
+  if (isAnyServer && actions !== undefined && takesRoom(actions)) return 'room';
+  return given.length > 0 ? 'world' : 'server';
 }
 
 const takesRoom = ({ counters, lists }: Actions): boolean =>

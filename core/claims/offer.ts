@@ -7,6 +7,7 @@ import {
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
   CLOSED_LABEL,
+  FIRST_MATCH_ANNOTATION,
   JOINS_ANNOTATION,
   LEAVING_LABEL,
   OPEN_LABEL,
@@ -18,7 +19,7 @@ import {
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import type { ControllerRevision, Node, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { type AddressInput, isPastStart, isWarmingUp, lacksAddress, planAddress } from '../pods/address.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { planReadyRecord } from '../pods/finished-helpers.ts';
@@ -51,7 +52,7 @@ import {
 import { isJoined } from './joins.ts';
 import { isSharedClaimKey, listClaims, placesOf } from './matches.ts';
 import { isAbandoned, isLastResort, isOutdated, makesRoom, mayStayOpen, mustEmpty } from './places.ts';
-import { planShare, shareOf } from './share.ts';
+import { awaitsFirstMatch, isSplit, planShare, shareOf } from './share.ts';
 import {
   findAbortedRevision,
   findWhySpent,
@@ -60,6 +61,7 @@ import {
   OFFER_ANNOTATION,
   readRestartCountsAtOffer,
 } from './spent.ts';
+import { findUnusedShare } from './tally.ts';
 
 export interface OfferInput extends Pick<AddressInput, 'service'> {
   pod: Pod;
@@ -69,6 +71,8 @@ export interface OfferInput extends Pick<AddressInput, 'service'> {
   nowMs: number;
   /** All pods of the workload. */
   siblings?: () => readonly Pod[];
+  /** The pod's revision. */
+  revision?: ControllerRevision;
   /** The template of the pod's revision. */
   findTemplate?: () => PodTemplateSpec | undefined;
   /** True only if it is known that an eviction of the pod waits for its claim. */
@@ -243,10 +247,15 @@ function planPlaces(input: OfferInput, state: Changes | undefined): Keys {
 }
 
 /** A new pod gets its share with its first offer, so no claimant takes it for a stable one. */
-function planCanaryShare({ pod, workload }: OfferInput, state: Changes | undefined): Keys {
+function planCanaryShare({ pod, workload, revision }: OfferInput, state: Changes | undefined): Keys {
   const isUsable = isActive(pod) && (state !== undefined || stateOf(pod) !== undefined);
   const share = isFleet(workload) ? planShare(pod, workload) : undefined;
-  return isUsable && share !== shareOf(pod) ? { [SHARE_ANNOTATION]: share ?? null } : {};
+  if (!isUsable) return {};
+  const awaits = isSplit(share) && revision !== undefined && findUnusedShare(revision) === share;
+  return {
+    ...(share !== shareOf(pod) && { [SHARE_ANNOTATION]: share ?? null }),
+    ...(awaits !== awaitsFirstMatch(pod) && { [FIRST_MATCH_ANNOTATION]: awaits ? 'true' : null }),
+  };
 }
 
 /** As of after the change `state`. A fleet's new pod waits for its first offer, which saves a write. */

@@ -26,7 +26,7 @@ import {
   type NewClaim,
   sharesPlaces,
 } from './matches.ts';
-import { drawsCanary, shareOf } from './share.ts';
+import { awaitsFirstMatch, drawsCanary, shareOf } from './share.ts';
 import { formatValues } from './values.ts';
 
 /** The request would grow a free server beyond a limit, or the server that it names, so waiting for room would not help. */
@@ -48,8 +48,8 @@ export interface Selector {
   matches(candidate: Candidate): boolean;
   /** Whether it looks for this very server, which is in use. No later selector is then tried, even if the server has no room. */
   names?(candidate: Candidate): boolean;
-  /** The index of the selector that asks for the same kind of server in the other state, free or in use. -1 if there is none. */
-  findTwin?(candidate: Candidate): number;
+  /** The indexes of the selectors that ask for the same labels in the other state, free or in use. */
+  listTwins?(): number[];
 }
 
 export interface Preferences {
@@ -250,20 +250,30 @@ const sizeOf = ({ pod, reserved }: Match): number =>
  * has no room. They are in the same fleet, so a canary takes no match from another fleet, or against the request's own order.
  */
 function listDrawn({ matches, canaries }: Findings, best: Match, input: PickInput): Match[] {
-  const { claim, pods, selectors, isAvoided } = input;
+  const { claim, pods, selectors, isAvoided, reservedOn } = input;
   const { fleet, isCanary, fitness } = best.summary;
   const canary = canaries.get(fleet);
   if (canary === undefined || best.isNamed) return [];
   const isCounted = (summary: Summary): boolean => summary.fleet === fleet && (summary.isLoad || summary.room > 0);
   const countPods = (): number => pods.reduce((sum, pod) => sum + Number(isCounted(summarize(pod))), 0);
-  if (drawsCanary(claim.id, canary, countPods) === isCanary) return [];
-  const twin = selectors?.[best.selector]?.findTwin?.(best);
+  // The mark outlasts the first claim for a moment, in which a burst must not all go to the canary.
+  const hasMatch = (pod: Pod): boolean => {
+    const summary = summarize(pod);
+    return (
+      summary.isCanary &&
+      summary.fleet === fleet &&
+      ((summary.isLoad && !isReserved(pod)) || reservedOn(pod).length > 0)
+    );
+  };
+  const isFirst = awaitsFirstMatch(canary) && !pods.some(hasMatch);
+  if ((isFirst || drawsCanary(claim.id, canary, countPods)) === isCanary) return [];
+  const twins = selectors?.[best.selector]?.listTwins?.() ?? [];
   return matches.filter(
     ({ summary, selector, pod }) =>
       summary.isCanary !== isCanary &&
       summary.fleet === fleet &&
       summary.fitness === fitness &&
-      (selector === best.selector || selector === twin) &&
+      (selector === best.selector || twins.includes(selector)) &&
       (!isAvoided(pod) || isAvoided(best.pod)),
   );
 }

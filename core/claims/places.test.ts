@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import {
   CLOSED_LABEL,
+  FIRST_MATCH_ANNOTATION,
   LEAVING_LABEL,
   OPEN_LABEL,
   OUTDATED_LABEL,
@@ -15,6 +16,7 @@ import { SILENT_ANNOTATION } from '../pods/silent-game.ts';
 import { MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { type OfferInput, planOffer, withoutOffer } from './offer.ts';
 import { OFFER_ANNOTATION } from './spent.ts';
+import { TALLY_ANNOTATION } from './tally.ts';
 
 const node: Node = { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
 const CORDONED = { node: { ...node, spec: { unschedulable: true } } };
@@ -56,6 +58,21 @@ it("the canary's pods have its share from their first offer until the last step,
   expect(planFor(canary, step())).toBeUndefined();
   expect(planFor(canary, step({ halted: true }))?.annotations).toEqual({ [SHARE_ANNOTATION]: '0%' });
   expect(planFor(canary, fleet(SERVING))?.annotations).toEqual({ [SHARE_ANNOTATION]: null });
+});
+
+it('a canary with a share is marked until it has started a match', () => {
+  const planMark = (pod: { build(): Pod }, revisions: object, { share = '1', halted = false } = {}) => {
+    const annotations = { [TALLY_ANNOTATION]: JSON.stringify({ share, revisions }) };
+    const revision = { metadata: { name: 'r2', annotations }, revision: 2 };
+    const step = fleet({ fleet: { ...SERVING.fleet, canaryShare: 1, halted } });
+    return planFor(pod, { ...step, revision })?.annotations?.[FIRST_MATCH_ANNOTATION];
+  };
+  const marked = shared().annotated({ [FIRST_MATCH_ANNOTATION]: 'true' });
+  expect(planMark(aPod('r2'), { r1: { started: 9 } })).toBe('true');
+  expect(planMark(aPod('r1'), {})).toBeUndefined();
+  expect(planMark(marked, { r2: { started: 1 } })).toBeNull();
+  expect(planMark(marked, {}, { halted: true })).toBeNull();
+  expect(planMark(marked, {}, { share: '0%', halted: true })).toBeNull();
 });
 
 const ABORTED = { conditions: [{ type: 'Progressing', status: 'False', reason: 'RolloutAborted' }] };

@@ -1,5 +1,5 @@
 /** Divides a fleet's new matches between its canary and its stable revision. See docs/adr/0059-allocator.md. */
-import { SHARE_ANNOTATION } from '../../crds/api.ts';
+import { FIRST_MATCH_ANNOTATION, SHARE_ANNOTATION } from '../../crds/api.ts';
 import type { FleetStatus } from '../../crds/fleet.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { IntOrString, Pod } from '../../crds/kubernetes.ts';
@@ -23,6 +23,10 @@ export const planShare = (pod: Pod, workload: GameDeployment): string | undefine
   revisionOf(pod) === workload.status?.updateRevision ? findShare(workload) : undefined;
 
 export const shareOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.[SHARE_ANNOTATION];
+
+/** A small share of long matches could otherwise leave the canary idle for its whole pause. */
+export const awaitsFirstMatch = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.[FIRST_MATCH_ANNOTATION] === 'true';
 
 /**
  * Whether the claim with this ID belongs to the canary's share. A retry draws the same side on every replica, and an ID that is

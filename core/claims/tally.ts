@@ -31,3 +31,10 @@ export function readTally(revision: KubernetesObject | undefined, share: IntOrSt
   });
   return { share: stored.share, since: String(stored.since), revisions, overflows: toAmount(stored.overflows) };
 }
+
+/** The share of the revision's tally, if the revision has started no match with it. */
+export function findUnusedShare(revision: KubernetesObject): string | undefined {
+  const { share, revisions } = parseObject(revision.metadata.annotations?.[TALLY_ANNOTATION]) ?? {};
+  const { started } = fieldsOf(fieldsOf(revisions)[revision.metadata.name]);
+  return typeof share === 'string' && toAmount(started) === 0 ? share : undefined;
+}

@@ -1,8 +1,8 @@
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { readTally } from '../../core/claims/tally.ts';
+import { findUnusedShare, readTally } from '../../core/claims/tally.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
-import { JOINS_ANNOTATION, SHARE_ANNOTATION } from '../../crds/api.ts';
+import { FIRST_MATCH_ANNOTATION, JOINS_ANNOTATION, SHARE_ANNOTATION } from '../../crds/api.ts';
 import { aFreePod } from '../../test/support/fixtures/claims.ts';
 import { claim, enter, MatchFixture, type PodChange } from '../../test/support/fixtures/matches.ts';
 import { NOW } from '../../test/support/fixtures/pods.ts';
@@ -89,4 +89,18 @@ test('a new leader goes on with the tally, and a new share starts another', asyn
   expect((await readStored())?.revisions.r2?.started).toBe(2);
   setShare('50%');
   expect((await readStored('50%'))?.revisions).toEqual({});
+});
+
+test("a canary's first match is stored at once", async () => {
+  const { match, cluster, lead, setShare, readStored } = createFixture('0%');
+  const readUnused = () =>
+    findUnusedShare(cluster.stores.controllerRevisions.get({ namespace: 'default', name: 'r2' })!);
+  lead();
+  setShare('10%');
+  await readStored();
+  expect(readUnused()).toBe('10%');
+  match.write(({ metadata }) => Object.assign(metadata.annotations!, { [FIRST_MATCH_ANNOTATION]: 'true' }));
+  match.write(claim('a'));
+  await vi.advanceTimersByTimeAsync(100);
+  expect(readUnused()).toBeUndefined();
 });

@@ -4,7 +4,7 @@ import { isClaimed, isClaimedForMatch, isFree, isReserved, isShared } from '../.
 import { hasOpenClaim } from '../../core/claims/end.ts';
 import { hasEarlierJoins, isJoined, listJoinedIds } from '../../core/claims/joins.ts';
 import { listClaimIds, listClaims } from '../../core/claims/matches.ts';
-import { drawsCanary, shareOf } from '../../core/claims/share.ts';
+import { awaitsFirstMatch, drawsCanary, shareOf } from '../../core/claims/share.ts';
 import { readTally, TALLY_ANNOTATION, type Tally } from '../../core/claims/tally.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
@@ -30,10 +30,13 @@ export function countMatches(ports: MatchPorts, counters: Counters): () => void 
     failureMessage: 'failed to record the matches of a canary',
     concurrency: 1,
     watch({ addAfter }) {
-      const store = (workload: GameDeployment | undefined): void =>
-        workload && addAfter(workload.metadata, WRITE_DELAY_MS);
+      const store = (workload: GameDeployment | undefined, isUrgent = false): void =>
+        workload && addAfter(workload.metadata, isUrgent ? 0 : WRITE_DELAY_MS);
       return [
-        pods.onChange(({ kind, object }) => store(matches.update(object, kind === 'deleted'))),
+        // The canary is preferred until its first match is stored.
+        pods.onChange(({ kind, object }) =>
+          store(matches.update(object, kind === 'deleted'), awaitsFirstMatch(object)),
+        ),
         gameDeployments.onChange(({ kind, object }) => store(matches.followShare(object, kind === 'deleted'))),
       ];
     },

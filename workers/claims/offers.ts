@@ -7,13 +7,14 @@ import { offersPods, planOffer } from '../../core/claims/offer.ts';
 import { closesAtMs, isUpdateTakingOver, needsRoom } from '../../core/claims/places.ts';
 import { findShare } from '../../core/claims/share.ts';
 import { findAbortedRevision, isBecomingFleet } from '../../core/claims/spent.ts';
+import { findUnusedShare } from '../../core/claims/tally.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { usesService } from '../../core/pods/address.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { templateOf } from '../../core/revisions/revisions.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Service } from '../../crds/gateway.ts';
-import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
@@ -51,7 +52,7 @@ type OfferPorts = Pick<Ports, 'client' | 'stores' | 'log' | 'nowMs'> & {
 
 /** Returns the function that stops it. */
 export function offerPods(ports: OfferPorts): () => void {
-  const { pods, nodes, gameDeployments, gameStatefulSets } = ports.stores;
+  const { pods, nodes, gameDeployments, gameStatefulSets, controllerRevisions } = ports.stores;
   const offers = new Offers(ports);
   const keysOf = (list: readonly Pod[]): Key[] => list.filter((pod) => offers.plan(pod)).map((pod) => pod.metadata);
   return startLoop({
@@ -68,6 +69,11 @@ export function offerPods(ports: OfferPorts): () => void {
       }),
       nodes.onChange(({ object }) => keysOf(pods.byClusterIndex(NODE_INDEX, object.metadata.name)).forEach(add)),
       ports.services.onChange(({ object }) => keysOf([pods.get(object.metadata) ?? []].flat()).forEach(add)),
+      controllerRevisions.onChange((change) => {
+        const workload = getCachedController(ports.stores, change.object);
+        if (offersPods(workload) && hasChanged(change, (revision) => findUnusedShare(revision) ?? ''))
+          keysOf(listControlled(pods, workload)).forEach(add);
+      }),
       ...[gameDeployments, gameStatefulSets].map((workloads) =>
         workloads.onChange((change: StoreChange<GameWorkload>) => {
           if (hasChanged(change, offerProjection)) keysOf(listControlled(pods, change.object)).forEach(add);
@@ -127,25 +133,19 @@ class Offers {
     if (service === 'unknown') this.#due.set(uid, { namespace, atMs: 0 });
     const isAnnotationRefused = this.#refused.has(pod);
     const siblings = (): readonly Pod[] => (workload === undefined ? [] : listControlled(stores.pods, workload));
+    const revision = workload && stores.controllerRevisions.get({ namespace, name: revisionOf(pod) });
     return planOffer({
       pod,
       workload,
       node,
       service,
       siblings,
-      findTemplate: () => workload && this.#findTemplate(pod),
+      revision,
+      findTemplate: () => (revision && templateOf(revision)) ?? undefined,
       nowMs: nowMs(),
       evictionWaits: evictionWaits(pod),
       isAnnotationRefused,
     });
-  }
-
-  #findTemplate(pod: Pod): PodTemplateSpec | undefined {
-    const revision = this.#ports.stores.controllerRevisions.get({
-      namespace: pod.metadata.namespace,
-      name: revisionOf(pod),
-    });
-    return (revision && templateOf(revision)) ?? undefined;
   }
 
   /** Plans again, because the pod may have changed in the queue. */

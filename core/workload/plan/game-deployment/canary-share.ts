@@ -1,6 +1,7 @@
 /** Turns a fleet's canary step into a share of its new matches, and keeps a free pod on each side. */
 import type { IntOrString } from '../../../../crds/kubernetes.ts';
 import { isSplit } from '../../../claims/share.ts';
+import { resolveReplicas } from '../../../kinds.ts';
 import { isPercent } from '../../../util/int-or-percent.ts';
 import { getActivePartition, resolveDeploymentLimits, type WorkloadLimits } from '../limits.ts';
 import type { PlanInput } from '../types.ts';
@@ -16,8 +17,15 @@ export function findCanaryShare(input: PlanInput): IntOrString | undefined {
   if (allowance.revision !== updateRevision) return undefined;
   if (allowance.canaryPods) return allowance.canaryPods;
   const partition = allowance.canaryPods === 0 ? '100%' : (getActivePartition(input) ?? 0);
-  const kept = isPercent(partition) ? Math.min(100, Number.parseInt(String(partition), 10)) : 0;
+  const kept = Math.min(100, toPercent(partition, resolveReplicas(spec)));
   return kept === 0 ? undefined : `${100 - kept}%`;
+}
+
+/** Rounding leaves a share to each side that has a pod. */
+function toPercent(partition: IntOrString, replicas: number): number {
+  const count = Number.parseInt(String(partition), 10);
+  if (isPercent(partition) || count === 0) return count;
+  return count >= replicas ? 100 : Math.min(99, Math.ceil((100 * count) / replicas));
 }
 
 /** A side without a free pod would lose its matches to the other, so a small buffer grows by one pod. */

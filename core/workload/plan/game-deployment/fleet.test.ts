@@ -185,6 +185,19 @@ describe('a canary step', () => {
     for (const split of [{}, { partition: '0%' }, { revision: 'r1' }]) expect(shareAt(split)).toBeUndefined();
   });
 
+  it.each([
+    [9, 10, '10%'],
+    [2, 3, '33%'],
+    [1, 200, '99%'],
+    [199, 200, '1%'],
+    [10, 10, '0%'],
+    [9, 0, '0%'],
+  ])('with a partition of %i in %i replicas has the share %s', (partition, replicas, share) => {
+    const spec = specOf(replicas, 500);
+    expect(shareAt({ partition }, spec)).toBe(share);
+    expect(shareAt({ partition: 'spec' }, { ...spec, updateStrategy: { partition } })).toBe(share);
+  });
+
   it('keeps a free pod of each revision, even in a buffer of one', () => {
     const given = { ...at('90%'), spec: specOf(1) };
     expect(plan({ ...given, pods: free(1, 'r1') }).moves).toMatchObject([{ act: 'create', revision: 'r2' }]);
