@@ -132,7 +132,10 @@ export function buildObservation(
     ...(moves.some(({ act }) => act === 'create') ? { podCount: plan.podCount } : {}),
     ...(excessRevisions === 0 ? {} : { excessRevisions }),
     partition: plan.resolved.partition,
-    asked: { replicas: plan.resolved.replicas, ...(partition === undefined ? {} : { partition }) },
+    asked: {
+      replicas: plan.resolved.replicas,
+      ...(partition === undefined ? {} : { partition, isEmpty: plan.resolved.replicas === 0 }),
+    },
     reached: plan.reached && isRecorded,
     blockers: plan.blockers.slice(0, MAX_BLOCKERS),
     ...(hooks === undefined ? {} : { hooks }),

@@ -100,6 +100,8 @@ interface DesiredScale {
   replicas: number;
   /** Present if the spec sets a partition that keeps pods at the old revision. */
   partition?: IntOrString;
+  /** With `partition`: `replicas` is 0. Histories from before 0.10.0 lack it, and so replay as they ran. */
+  isEmpty?: boolean;
 }
 
 export interface WorkloadObservation {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { aClaimedPod } from '../../test/support/fixtures/claims.ts';
 import { aWorkload } from '../../test/support/fixtures/pods.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import {
@@ -8,6 +9,7 @@ import {
   markRevisionStable,
   needsDryRun,
 } from './rollout-choice.ts';
+import { recoverStable } from './stable-revision.ts';
 import { newWorkloadState, type WorkloadState } from './state.ts';
 
 const buildObservation = (changes: object = {}) => ({
@@ -44,6 +46,19 @@ describe('isFirstCreation, without pods', () => {
   ])('with steps, %s', (_title, replicas, changes, want) => {
     const workload = aWorkload({ replicas, updateStrategy: { canary: { steps: [{ canaryReplicas: 1 }] } } });
     expect(isFirstCreation({ ...buildObservation(), workload, pods: [], ...changes })).toBe(want);
+  });
+
+  it.each([
+    ['90%', false],
+    [9, false],
+    ['0%', true],
+    [0, true],
+  ])('with the partition %s and only matches, is %s', (partition, want) => {
+    const spec = { replicas: 0, fleet: { maxPods: 9 }, updateStrategy: { partition } };
+    const workload = { ...aWorkload(spec), status: { currentRevision: 'r1' } };
+    const pods = [aClaimedPod('r1').build()];
+    expect(isFirstCreation({ ...buildObservation(), workload, pods })).toBe(want);
+    expect(recoverStable(workload, pods, [], 'r2', 0)).toBe(want ? 'r2' : 'r1');
   });
 
   it('is true for a member whose first template was rejected', () => {

@@ -6,8 +6,8 @@ import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import type { Counts } from '../rollout/messages.ts';
 import { findPass, type Pass } from '../rollout/passed.ts';
-import { stepsOf } from '../rollout/steps-hash.ts';
 import { findCondition } from '../util/conditions.ts';
+import { hasCanary } from './plan/limits.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
@@ -36,14 +36,14 @@ type Creation = Pick<
 /**
  * True if there is nothing to roll out to: no pod is running or terminating, or the template changed before any pod of
  * the initial creation became ready. A member of a Release keeps its stable revision in both cases, or its pods would
- * get the new one before its stage. So does a workload with steps that has served, whose steps wait for a scale-out.
+ * get the new one before its stage. So does a workload with a canary that has served, which waits for a scale-out.
  */
 export function isFirstCreation(creation: Creation): boolean {
   const { workload, pods, hasNeverServed, updateRevision, stableRevision } = creation;
   const isEdited = updateRevision !== stableRevision;
   if (isEdited && hasReleaseLabel(workload)) return hasNeverServed === true && isStableRejected(workload);
   const hasServed = hasNeverServed !== true || pods.some(isReady);
-  if (isEdited && hasServed && stepsOf(workload.spec).length > 0) return false;
+  if (isEdited && hasServed && hasCanary(workload)) return false;
   return countDesired(workload) === 0 || pods.every(isTerminal) || (isEdited && !hasServed);
 }
 

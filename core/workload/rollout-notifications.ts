@@ -29,7 +29,7 @@ interface Partitions {
   /** Resolved against replicas. */
   partition: number;
   /** The values in the spec. */
-  asked?: { partition?: IntOrString };
+  asked?: { partition?: IntOrString; isEmpty?: boolean };
 }
 
 interface PlanObservation extends Partitions {
@@ -149,12 +149,13 @@ const keptPartitionKey = ({ rollout }: WorkloadState, written: IntOrString): str
 
 /**
  * Returns the spec's partition if it resolves to 0 only because of a scale-in. It still keeps a rollout without steps
- * open, or a later scale-out would create only new pods. A percentage that never kept a pod does not count.
+ * open, or a later scale-out would create only new pods. A percentage that never kept a pod counts only at zero replicas.
  */
 function findPartitionScaledToZero(state: WorkloadState, observation: Partitions): IntOrString | undefined {
   const written = observation.asked?.partition;
   if (written === undefined || observation.partition > 0) return undefined;
-  return typeof written === 'number' || state.sent.kept === keptPartitionKey(state, written) ? written : undefined;
+  const hasKept = state.sent.kept === keptPartitionKey(state, written);
+  return typeof written === 'number' || hasKept || observation.asked?.isEmpty ? written : undefined;
 }
 
 /** A start time in the future (a node clock that is ahead) counts as long ago. */

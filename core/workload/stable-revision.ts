@@ -12,6 +12,7 @@ import { oldestLiveRevision } from '../revisions/revisions.ts';
 import { becomesStable, findPass } from '../rollout/passed.ts';
 import { targetsFormerStable } from '../rollout/skip-steps.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
+import { hasCanary } from './plan/limits.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { PassedRevision } from './rollout-choice.ts';
 
@@ -74,7 +75,7 @@ export function recoverStable(
   updateRevision: string,
   nowMs: number,
 ): string {
-  const { metadata, status, spec } = workload;
+  const { metadata, status } = workload;
   const active = pods.filter(isActive);
   // The other pods count only if there is none of these.
   const following = active.filter((pod) => followsRollouts(workload, pod));
@@ -83,8 +84,8 @@ export function recoverStable(
   const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
   const hasPods = countDesired(workload) !== 0 && podRevisions.size > 0;
-  // The next pod must not get the template before its steps, or before the stage of its Release.
-  const isGated = stepsOf(spec).length > 0 || hasReleaseLabel({ metadata });
+  // The next pod must not get the template before its canary, or before the stage of its Release.
+  const isGated = hasCanary(workload) || hasReleaseLabel({ metadata });
   const isKept = hasPods || isGated || isRolloutStopped(status, updateRevision);
   if (recorded !== undefined && isKept)
     return advanceStable(recorded, recoverPassedRevision(workload), { workload, pods, updateRevision, nowMs });

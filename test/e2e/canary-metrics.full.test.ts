@@ -36,8 +36,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a canary that Prometheus judges', () => {
     const scrapeConfigs = [
       buildScrapeConfig(GUIDE_MONITOR.spec.selector.matchLabels.app, discovery),
       { ...buildScrapeConfig('labeled', discovery, [podLabels]), scrape_interval: '3s' },
-      // As the guide says, three times in the shortest match.
-      { ...buildScrapeConfig('match', discovery), scrape_interval: '5s' },
+      buildScrapeConfig('match', discovery),
     ];
     const configPath = join(dir, 'pod-prometheus.yaml');
     writeFileSync(configPath, stringify({ scrape_configs: scrapeConfigs }));

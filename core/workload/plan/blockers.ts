@@ -1,6 +1,5 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
-import { isClaimed } from '../../claims/claim.ts';
 import { findUnapplied } from '../../pods/in-place/container-writes.ts';
 import { trustedReadyOf } from '../../pods/in-place/readiness.ts';
 import { completionDeadlineMs, imagePatchOf } from '../../pods/in-place/state.ts';
@@ -15,7 +14,7 @@ import {
 import { factsOf } from '../../reasons.ts';
 import { keepsAllOld } from '../../rollout/allowance.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
-import type { PodView } from './pod-view.ts';
+import { isServingMatch, type PodView } from './pod-view.ts';
 import { getResolvedLimits, type PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 import { isBeingRolledOut, listUnreadyUpdates } from './unready-updates.ts';
@@ -96,11 +95,11 @@ export function getOnDeleteBlockers({ isPaused, target }: PlanSnapshot, remainin
   return [{ reason: 'WaitsForDeletion', message, pod }];
 }
 
-/** Reports steps that would pass without any pod. At an empty buffer, a claimed pod can be the canary. */
+/** Reports steps that would pass without any pod. At an empty buffer, a running match can be the canary. */
 export function getScaleOutBlockers({ input, target, stable, limits, outsideBuffer }: PlanSnapshot): Blocker[] {
   const isEmpty = limits.replicas === 0 && input.workload.spec.replicas === 0;
   if (!isEmpty || !input.hasStepsAhead || input.hasNeverServed || target === stable) return [];
-  if (outsideBuffer.some(({ pod, revision }) => revision === target && isClaimed(pod))) return [];
+  if (outsideBuffer.some((view) => view.revision === target && isServingMatch(view))) return [];
   return [{ reason: 'ScaledToZero', message: 'The canary needs pods, and continues at the next scale-out.' }];
 }
 

@@ -7,6 +7,7 @@ import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { fleetOf } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { type PodSplit, partitionAt } from '../../rollout/allowance.ts';
+import { stepsOf } from '../../rollout/steps-hash.ts';
 import { isPercent, resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { PlanInput } from './types.ts';
 
@@ -42,12 +43,15 @@ export const getActivePartition = ({ allowance, workload }: PartitionInput): Int
 export const sizesCanary = (split: PodSplit | null): boolean =>
   split !== null && (split.canaryPods !== undefined || isPercent(split.partition));
 
+const hasPartition = (workload: GameWorkload): boolean => resolvePartition(getSpecPartition(workload), 100) > 0;
+
+/** Whether the spec keeps a new template from some pods at first. */
+export const hasCanary = (workload: GameWorkload): boolean =>
+  stepsOf(workload.spec).length > 0 || hasPartition(workload);
+
 /** Returns the spec's partition if it is in effect and above zero. */
-export function getActiveSpecPartition({ allowance, workload }: PartitionInput): IntOrString | undefined {
-  if (allowance?.partition !== 'spec') return undefined;
-  const partition = getSpecPartition(workload);
-  return (resolveIntOrPercent(partition, 100, 'up') ?? 0) > 0 ? partition : undefined;
-}
+export const getActiveSpecPartition = ({ allowance, workload }: PartitionInput): IntOrString | undefined =>
+  allowance?.partition === 'spec' && hasPartition(workload) ? getSpecPartition(workload) : undefined;
 
 /** Percentages round down. The result is clamped to `replicas`, so that a larger partition can still be reached. */
 export function resolvePartition(partition: IntOrString | undefined, replicas: number): number {

@@ -11,6 +11,14 @@ import type { Plan } from './types.ts';
 
 const allowance = { revision: 'r2', partition: '100%', canaryPods: 1, paused: false };
 const FLEET = { replicas: 0, fleet: { maxPods: 9 } };
+const EXITED = aClaimedPod('r2').with(({ spec, status }) => {
+  const [game] = status!.containerStatuses!;
+  spec.containers.push({ name: 'logs' });
+  status!.containerStatuses = [
+    { ...game!, ready: false, state: { terminated: { exitCode: 0 } } },
+    { ...game!, name: 'logs' },
+  ];
+});
 const inputOf = (changes: Parameters<typeof planInput>[0]) =>
   planInput({ spec: { replicas: 0 }, allowance, hasStepsAhead: true, ...changes });
 const outcomeOf = ({ reached, blockers }: Plan) => (reached ? 'reached' : blockers.map(({ reason }) => reason).join());
@@ -23,6 +31,12 @@ it.each<[string, Parameters<typeof planInput>[0], string]>([
     'ScaledToZero',
   ],
   ['passes with a match of its own', { spec: FLEET, pods: [aClaimedPod('r2').build()] }, 'reached'],
+  [
+    'waits if the node of that match is not Ready',
+    { spec: FLEET, pods: [aClaimedPod('r2').build()], nodes: { 'node-1': { ready: false } } },
+    'ScaledToZero',
+  ],
+  ['waits if its game has exited beside a sidecar', { spec: FLEET, pods: [EXITED.build()] }, 'ScaledToZero'],
   ['repeats a timed pause', { allowance: { ...allowance, paused: true, isTimed: true } }, 'CanaryLost,ScaledToZero'],
   ['does not delay a workload that never served', { hasNeverServed: true }, 'reached'],
   [

@@ -119,11 +119,22 @@ const DEPLOYMENTS: Scenario[] = [
       completed,
       scale(0),
       steadyState,
+      strategy('partition: 0', { partition: 0 }),
       template('r5'),
       stableAt('r5'),
       scale(3),
       pods(3, 'r5'),
       steadyState,
+    ],
+  }),
+  deployment({
+    name: 'gd-partition-holds-at-zero',
+    title: 'A partition holds a template that is set at zero replicas, also for the next scale-out',
+    spec: { replicas: 2, updateStrategy: { ...RECREATE, partition: '50%' } },
+    script: [
+      ...[scale(0), steadyState, template('r2'), wait(20), stableAt('r1')],
+      ...[scale(4), pods(2, 'r2'), pods(2, 'r1'), steadyState],
+      ...[strategy('partition: 0', { partition: 0 }), completed],
     ],
   }),
   deployment({

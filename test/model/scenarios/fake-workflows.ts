@@ -63,8 +63,9 @@ export class FakeWorkflows {
     state.startFailures = plan.startFailures;
     this.#syncRollout(plan, observation);
     this.#notifySpecChange(observation);
-    const { partition } = plan.resolved;
-    const observed = { ...plan, partition, asked: { partition: observation.partition }, asOfMs: observation.nowMs };
+    const { partition, replicas } = plan.resolved;
+    const asked = { partition: observation.partition, isEmpty: replicas === 0 };
+    const observed = { ...plan, partition, asked, asOfMs: observation.nowMs };
     const { reached, blocked } = collectRolloutSignals(state, requested, observed);
     if (reached !== undefined)
       this.#rolloutAt(observation.nowMs)?.reach(

@@ -21,10 +21,10 @@ import {
 } from '../../../pods/predicates.ts';
 import { summarizeBlockers } from '../blockers.ts';
 import { countByRevision, isAllowanceReached } from '../counts.ts';
-import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
+import { isOnUnreachableNode, isServingMatch, type PodView } from '../pod-view.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
 import { findCanaryShare, resolveBufferLimits } from './canary-share.ts';
-import { claimedViewsOf, holderViewsOf, isContained, isServingMatch, isWithdrawnByMove } from './fleet.ts';
+import { claimedViewsOf, holderViewsOf, isContained, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 /** `applyWaves` waits this long for the next claim. Waking the workflow for it would take a dozen history events. */
