@@ -14,10 +14,27 @@ import { buildAnswerPatch } from './label.ts';
 const workload = aWorkload({ players: PLAYERS });
 const game = { name: 'game', ports: [{ name: 'game', containerPort: 8303 }] };
 const probe = { readinessProbe: { tcpSocket: { port: 1 } } };
+const exporter = { name: 'exporter', ports: [{ name: 'metrics', containerPort: 9100 }], ...probe };
 
 it.each<[string, boolean, Container[], Partial<GameDeploymentSpec>?]>([
   ['no probe', true, [game]],
   ["only a helper's probe", true, [{ name: 'logs', ...probe }, game]],
+  ["only an exporter's probe", true, [game, exporter], { players: { protocol: 'HTTP', port: 'game' } }],
+  [
+    'only the probe of an exporter that answers the query',
+    true,
+    [game, exporter],
+    { players: { protocol: 'HTTP', port: 'metrics' } },
+  ],
+  [
+    'a probe, and an exporter without one',
+    false,
+    [
+      { ...game, ...probe },
+      { ...exporter, readinessProbe: undefined },
+    ],
+    { players: { protocol: 'HTTP', port: 'game' } },
+  ],
   ['a probe', false, [{ ...game, ...probe }]],
   ['no query', false, [game], { players: undefined }],
   ['disableReadinessGate', false, [game], { disableReadinessGate: true }],

@@ -17,7 +17,7 @@ const hasAnswerGate = ({ spec }: Pod): boolean =>
 export function withAnswerGate(pod: Pod, workload: GameWorkload): Pod {
   const { players, disableReadinessGate } = workload.spec;
   if (players === undefined || disableReadinessGate || hasAgonesSdk(pod) || hasAnswerGate(pod)) return pod;
-  if (classifyContainers(pod, workload).likely.some((name) => findContainer(pod.spec, name)?.readinessProbe))
+  if (classifyContainers(pod, workload).starting.every((name) => findContainer(pod.spec, name)?.readinessProbe))
     return pod;
   const readinessGates = [...(pod.spec.readinessGates ?? []), { conditionType: ANSWER_GATE }];
   return { ...pod, spec: { ...pod.spec, readinessGates } };
