@@ -65,7 +65,7 @@ test.each<[string, Pod[], JsonObject[]]>([
 });
 
 test('a request that takes a room on any server of the fleet names none', () => {
-  const selectors = [{ gameServerState: 'ALLOCATED', matchLabels: { 'agones.dev/fleet': 'rooms' } }, {}];
+  const selectors: JsonObject[] = [{ gameServerState: 'ALLOCATED', matchLabels: { 'agones.dev/fleet': 'rooms' } }, {}];
   expect(measure([USED, aCanary()], selectors, {}, TAKE_ROOM)).toBe(10);
 });
 
@@ -144,7 +144,7 @@ test("the request's own order of labels and fleets comes first", () => {
 
 test('the share divides the starts of worlds, and never passes over a running one', () => {
   const labels = { world: 'w7' };
-  const visit = [{ gameServerState: 'ALLOCATED', matchLabels: labels }, {}];
+  const visit: JsonObject[] = [{ gameServerState: 'ALLOCATED', matchLabels: labels }, {}];
   expect(measure([FREE, aCanary()], visit, labels)).toBe(10);
   expect(measure([FREE, aCanary('10%', aClaimedPod('r2'), labels)], visit, labels)).toBe(100);
   expect(measure([aServer(aClaimedPod('r1'), { labels }), aCanary('90%')], visit, labels)).toBe(0);

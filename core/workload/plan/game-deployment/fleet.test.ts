@@ -194,8 +194,9 @@ describe('a canary step', () => {
     [9, 0, '0%'],
   ])('with a partition of %i in %i replicas has the share %s', (partition, replicas, share) => {
     const spec = specOf(replicas, 500);
+    const updateStrategy = { maxUnavailable: 2, partition };
     expect(shareAt({ partition }, spec)).toBe(share);
-    expect(shareAt({ partition: 'spec' }, { ...spec, updateStrategy: { partition } })).toBe(share);
+    expect(shareAt({ partition: 'spec' }, { ...spec, updateStrategy })).toBe(share);
   });
 
   it('keeps a free pod of each revision, even in a buffer of one', () => {
