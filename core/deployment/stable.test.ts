@@ -5,7 +5,14 @@ import { openRollout } from './stable.ts';
 
 test('a rollout knows whether it replaces one that was waiting for approval', () => {
   const [newSet, ...oldSets] = new SimulatedDeployment({}, [10]).planInput().replicaSets;
-  const sets = { sets: [newSet!, ...oldSets], newSet: newSet!, oldSets, usesLabels: false, isMember: false };
+  const sets = {
+    sets: [newSet!, ...oldSets],
+    newSet: newSet!,
+    oldSets,
+    usesLabels: false,
+    isMember: false,
+    hasSteps: true,
+  };
   const replace = ({ state: { view, allowance } }: RolloutScenario) =>
     openRollout(sets, {
       from: 'a',

@@ -68,7 +68,10 @@ test.concurrent.for(['GameDeployment', 'Deployment'] as const)(
 
     const back = await plan(...all('1'));
     expect(blockersOf(back)).toEqual([]);
-    expect(back.objects[0]?.release).toMatchObject({ rollback: true, stages: [{ name: 'live' }, { pause: undefined }] });
+    expect(back.objects[0]?.release).toMatchObject({
+      rollback: true,
+      stages: [{ name: 'live' }, { pause: undefined }],
+    });
     expect(back.objects[2]?.workload?.steps).toMatchObject([{ waitsFor: ['Release'] }, { pods: [{ count: 1 }] }]);
     expect(blockersOf(await plan(member('test', '2', '1')))).toEqual([expect.stringContaining('halts')]);
     await applyUntil([member('test', '2', '1')], 'MemberReverted');

@@ -23,7 +23,9 @@ interface Fleet {
 
 function rankFitness(pod: Pod, { nodes, wanted }: Fleet): number {
   if (!pod.status!.conditions!.some(({ type, status }) => type === 'Ready' && status === 'True')) return 2;
-  return Number(nodes.isLeaving(pod.spec.nodeName) || (stateOf(pod) === 'claimed' && !wanted.includes(revisionOf(pod))));
+  return Number(
+    nodes.isLeaving(pod.spec.nodeName) || (stateOf(pod) === 'claimed' && !wanted.includes(revisionOf(pod))),
+  );
 }
 
 const isStuffed = (pod: Pod): boolean =>

@@ -19,7 +19,9 @@ const EXPECTED_EVENTS = [
   'a world is joined',
   'a world of an aborted version is joined',
   ...['fit', 'leaving or outdated', 'not Ready', 'full'].map((state) => `a world is ${state}`),
-  ...['leaving or outdated', 'not Ready', 'too much metadata', 'an aborted version'].map((state) => `passed over: ${state}`),
+  ...['leaving or outdated', 'not Ready', 'too much metadata', 'an aborted version'].map(
+    (state) => `passed over: ${state}`,
+  ),
   'the Lease of a world ends',
   'Ready ends a whole claim',
   'Ready ends a counted claim',
