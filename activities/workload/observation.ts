@@ -14,6 +14,7 @@ import {
   SUSPEND_ANNOTATION,
   WRITE_PAUSED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
+import { isFirstCreation } from '../../core/workload/first-creation.ts';
 import { countExcessRevisions } from '../../core/workload/history-limit.ts';
 import { NO_PODS } from '../../core/workload/plan/counts.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
@@ -23,7 +24,6 @@ import { fitWaveToPayloadLimit } from '../../core/workload/plan/payload-size.ts'
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { MAX_BLOCKERS, selectWave } from '../../core/workload/plan/wave.ts';
-import { isFirstCreation } from '../../core/workload/rollout-choice.ts';
 import { findWorkloadSkipReason } from '../../core/workload/skip-steps.ts';
 import { isRolloutStopped } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -2,13 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { aClaimedPod } from '../../test/support/fixtures/claims.ts';
 import { aWorkload } from '../../test/support/fixtures/pods.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
-import {
-  canSkipRollout,
-  isFirstCreation,
-  isRejectionOutdated,
-  markRevisionStable,
-  needsDryRun,
-} from './rollout-choice.ts';
+import { isFirstCreation } from './first-creation.ts';
+import { canSkipRollout, isRejectionOutdated, markRevisionStable, needsDryRun } from './rollout-choice.ts';
 import { recoverStable } from './stable-revision.ts';
 import { newWorkloadState, type WorkloadState } from './state.ts';
 

@@ -15,6 +15,7 @@ import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
+import { isFirstCreation } from '../../../core/workload/first-creation.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
 import { isOrdered, resolveStatefulSetBudgets } from '../../../core/workload/plan/game-stateful-set/limits.ts';
 import { planGameStatefulSet } from '../../../core/workload/plan/game-stateful-set/planner.ts';
@@ -26,7 +27,6 @@ import {
 } from '../../../core/workload/plan/limits.ts';
 import type { Move, NodeSummary, Plan, PlanInput, VolumeClaimSummary } from '../../../core/workload/plan/types.ts';
 import { listReleased } from '../../../core/workload/released-ordinals.ts';
-import { isFirstCreation } from '../../../core/workload/rollout-choice.ts';
 import { allowanceInForce, hasStepsAhead } from '../../../core/workload/state.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import { API_VERSION } from '../../../crds/api.ts';

@@ -10,12 +10,12 @@ import { deadlineSecondsOf } from '../../../core/rollout/progress-deadline.ts';
 import { toSafeguards } from '../../../core/rollout/safeguards.ts';
 import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import { READINESS_GATE } from '../../../core/well-known-keys.ts';
+import { isFirstCreation } from '../../../core/workload/first-creation.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import {
   canSkipRollout,
   chooseRollout,
   findPassedRevision,
-  isFirstCreation,
   markRevisionStable,
 } from '../../../core/workload/rollout-choice.ts';
 import { collectRolloutSignals, currentBasis } from '../../../core/workload/rollout-notifications.ts';

@@ -184,7 +184,9 @@ export class Run {
     if (command === 'abort' && this.#isRollback) return;
     const [hadCrashed, before] = [this.#hasCrashed, this.#rollout?.state];
     const isWaving = command === 'skip' || command === 'promote';
-    const response = this.#rollout?.send(command) ?? 'rejected';
+    // Only the successor of a rollout that waited for approval may need its name.
+    const named = before?.followsUnapproved ? { revision: before.toRevision } : {};
+    const response = this.#rollout?.send(command, named) ?? 'rejected';
     if (response.startsWith('rejected')) return;
     this.#note(command);
     if (isWaving) this.#waved.add(this.#template);

@@ -12,8 +12,7 @@ export function findCanaryShare(input: PlanInput): IntOrString | undefined {
   const { spec, status } = workload;
   if (spec.fleet === undefined || updateRevision === stableRevision) return undefined;
   // Only the status then knows the step.
-  if (isOutage || allowance === null)
-    return status?.updateRevision === updateRevision ? status.fleet?.canaryShare : undefined;
+  if (isOutage || !allowance) return status?.updateRevision === updateRevision ? status.fleet?.canaryShare : undefined;
   if (allowance.revision !== updateRevision) return undefined;
   if (allowance.canaryPods) return allowance.canaryPods;
   const partition = allowance.canaryPods === 0 ? '100%' : (getActivePartition(input) ?? 0);
