@@ -88,7 +88,8 @@ export class InOrderRunner {
         throw new Error(`timed out waiting for: ${step.text}\n${this.#trace.end()}`);
     } while (!isOver());
     this.#trace.recordWaitEnd(step.text);
-    const { isDone } = this.#workload;
+    // A scale-in that waits at a held ordinal is not done.
+    const isDone = this.#workload.isDone && this.#workload.replicas === (this.#workload.spec.replicas ?? 1);
     this.#checkpoints.push({ text: step.text, workload: this.#workload.withStatus(), isDone });
   }
 
