@@ -49,11 +49,12 @@ async function startCanary(allocator: TestAllocator, name: string, replicas: num
   return await untilBothAreFree(name);
 }
 
-test.concurrent.each([
+test.concurrent.for([
   { name: 'whole', replicas: 10, used: 6 },
   { name: 'rooms', replicas: 4, used: 6 },
   { name: 'small', replicas: 1, used: 9 },
-])('a step of 10% gets 5 to 15% of the matches of $name', { timeout: 600_000 }, async ({ name, replicas, used }) => {
+])('a step of 10% gets 5 to 15% of the matches of $name', { timeout: 600_000 }, async (fleet, { expect }) => {
+  const { name, replicas, used } = fleet;
   await using allocator = await start();
   let pods = await startCanary(allocator, name, replicas, used, '10%');
   let canaries = 0;
