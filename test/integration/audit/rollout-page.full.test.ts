@@ -60,7 +60,7 @@ describeWith([CHROMIUM], "Temporal's UI", () => {
     onTestFinished(() => browser.close());
     const { page } = await openPage(browser, 'about:blank');
     const { text, markup } = await readDetails(page, await findRun(operator, workflowId));
-    expect(text).toMatch(
+    expect(text.trim()).toMatch(
       /^zone-\S+-0 was stopped with .+, for a restart by .+ \(verified\): .+\n+It ran revision zone-/,
     );
     expect([text.includes(reason), markup]).toEqual([true, []]);
