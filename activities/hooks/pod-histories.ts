@@ -1,6 +1,6 @@
 /**
  * The pods that game workloads have had during their rollouts. Any replica may take a measurement, so each has its own
- * histories, from its cache. Nothing is stored: after a restart, a fleet's window begins anew.
+ * histories, from its cache. Nothing is stored: after a restart, a fleet's window starts again.
  */
 import { PodHistory } from '../../core/pods/history.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';

@@ -33,6 +33,9 @@ export const listRetriable = (draft: Draft, members: Member[]): Member[] =>
 export const listFailed = (draft: Draft, members: Member[]): Member[] =>
   listRetriable(draft, members).filter((member) => !isLeftAborted(draft, member));
 
+export const resolveMaxFailed = ({ spec: { maxFailed = 0 }, allMembers }: StageDraft): number =>
+  resolveIntOrPercent(maxFailed, allMembers.length, 'down') ?? 0;
+
 /** A halt because of members is not stored, so it ends when they recover. */
 export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const { name, maxFailed = 0 } = stage.spec;
@@ -49,7 +52,7 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const verbs: Wait['verbs'] = canUndo ? ['retry', 'skip', 'abort'] : ['retry', 'skip'];
   if (hookFailure !== undefined)
     return { reason, message: `The hook of stage ${name} failed: ${hookFailure}`, hint, verbs, stage };
-  const limit = resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0;
+  const limit = resolveMaxFailed(stage);
   const failed = listFailed(draft, stage.members);
   if (failed.length > limit) {
     const count = failed.length === 1 ? 'A member' : `${failed.length} members`;

@@ -7,7 +7,7 @@ import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { listUpdating } from './admission.ts';
 import type { Draft, StageDraft, Wait } from './draft.ts';
-import { listRetriable } from './failures.ts';
+import { listRetriable, resolveMaxFailed } from './failures.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
 import { listIds } from './text.ts';
 import type { Member } from './types.ts';
@@ -25,13 +25,12 @@ export function admitReleasedZones(draft: Draft, wait: Wait): Wait {
 }
 
 function admitOrExplain(draft: Draft, stage: StageDraft, waiting: Member[], wait: Wait): string | undefined {
-  const { name, windows, maxConcurrent = 1, maxFailed = 0 } = stage.spec;
+  const { name, windows, maxConcurrent = 1 } = stage.spec;
   if (draft.status.abort) return 'another version';
   if (draft.status.freeze) return 'resume';
   if (PHASE_BY_REASON[wait.reason] === 'Halted') return 'the end of the halt';
   const failed = listRetriable(draft, stage.members);
-  if (failed.length > (resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0))
-    return `the recovery of ${listIds(failed.map(({ id }) => id))}`;
+  if (failed.length > resolveMaxFailed(stage)) return `the recovery of ${listIds(failed.map(({ id }) => id))}`;
   const window = windows && findWindow(windows, draft.nowMs);
   if (window?.isOpen === false) return `the window of stage ${name} at ${formatRfc3339(window.opensAtMs)}`;
   const limit = resolveIntOrPercent(maxConcurrent, stage.members.length, 'up') ?? 1;
