@@ -1,5 +1,6 @@
 /** Checks the parts of a spec that the CRD cannot validate. */
 
+import { networkModeOf } from '../../core/compute-node/defaults.ts';
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import { offersUserData } from '../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -69,7 +70,7 @@ export async function checkInputs(ports: VmPorts, vm: ComputeNode): Promise<void
       reason: 'AnnotationNotAllowed',
       message: `spec.network.podAnnotations: ${refused} is not in the controller's --vm-pod-annotations`,
     });
-  const conflict = findPortConflict(vm.spec.network);
+  const conflict = findPortConflict({ ...vm.spec.network, mode: networkModeOf(vm) });
   if (conflict !== undefined) throw new StepError({ reason: 'PortReserved', message: conflict });
   checkImageBackup(ports, vm);
   await (offersUserData(vm) ? findUserData : readUserData)(ports, vm);

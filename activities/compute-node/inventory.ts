@@ -15,6 +15,7 @@ import type { VmPorts } from './ports.ts';
 
 const NO_STORAGE: ClusterStorage = {
   isKnownIn: () => false,
+  hasDefaultClass: () => undefined,
   findVolumeClaim: () => undefined,
   findDisks: () => [],
   findLocalDisks: () => [],

@@ -6,6 +6,7 @@
 
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { networkModeOf } from '../../core/compute-node/defaults.ts';
 import { ownerOf } from '../../core/compute-node/disks/disk.ts';
 import { withNewTarget } from '../../core/compute-node/migration/reattach.ts';
 import type { PlacedVm, Vm } from '../../core/compute-node/observation.ts';
@@ -17,6 +18,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { versionOf } from '../../kubernetes/object-identity.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { StepError } from '../step-runner.ts';
+import { findImageBackup } from './backup/vm-backups.ts';
 import { readChangeInput, readPlacementInput } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
@@ -50,8 +52,13 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
   const migration = withNewTarget(vm, placement.node);
+  const decided = vm.status.placement === undefined && {
+    rootStorage: result.rootStorage,
+    firstNetworkMode: networkModeOf(vm),
+    imageSizeGiB: findImageBackup(ports, vm)?.status?.sizeGiB ?? vm.status.imageSizeGiB,
+  };
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
-  await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac, diskAliases, migration });
+  await writeStatus(ports, vm, { ...vm.status, ...cleared, ...decided, placement, uuid, mac, diskAliases, migration });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
     message: `Placed on node ${placement.node} of cluster ${placement.cluster}`,

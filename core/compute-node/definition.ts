@@ -1,6 +1,8 @@
 /** Translates a ComputeNode into the descriptions that its agent reads. */
+
 import type { Machine, Placement } from '../../crds/compute/allocation.ts';
 import { toDefinedCdrom } from './cdrom.ts';
+import { networkModeOf } from './defaults.ts';
 import { listAliases } from './disks/aliases.ts';
 import { withGrowth } from './disks/data-disk-size.ts';
 import { usesExistingDisk } from './disks/disk.ts';
@@ -18,7 +20,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { addressing, ports } = spec.network;
   const { numaNode, pinnedCPUs, instanceId } = placement;
   const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
-  const mode = placement.machine?.networkMode ?? spec.network.mode;
+  const mode = placement.machine?.networkMode ?? networkModeOf(vm);
   const backup = pendingRootCopy(vm) ?? spec.image?.backup;
   const source = backup === undefined ? spec.image : { backup };
   const image = status.restore === undefined ? source : undefined;

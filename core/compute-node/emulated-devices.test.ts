@@ -47,7 +47,7 @@ test.each([
 test('a placement records the devices', () => {
   const clusters = [clusterInventory('a', { nodes: [nodeInventory('n1', [[4, 8192]])] })];
   expect(place(placementInput(computeNode('vm', EMULATED), { clusters }))).toMatchObject({
-    allocation: { machine: MACHINE },
+    allocation: { machine: { ...MACHINE, networkMode: 'Nat' } },
   });
 });
 

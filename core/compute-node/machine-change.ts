@@ -11,6 +11,7 @@ import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
 import { toMachineCdrom, withFileOfSpec } from './cdrom.ts';
+import { networkModeOf } from './defaults.ts';
 import { explainUnschedulable } from './disks/claim-problems.ts';
 import { withSharing } from './disks/sharing.ts';
 import { emulatedDevicesOf } from './emulated-devices.ts';
@@ -59,7 +60,7 @@ const asApplied = (vm: ComputeNode, machine: Machine): MachineSpec => ({
 export function listChangedFields(vm: ComputeNode, { machine }: Allocation): string[] {
   if (machine === undefined) return [];
   const { spec } = vm;
-  const networkMode = spec.network.mode;
+  const networkMode = networkModeOf(vm);
   const wanted = Object.entries(
     describeMachine({ ...spec, ...spec.resources, ...emulatedDevicesOf(spec), networkMode }),
   );
@@ -73,7 +74,7 @@ export function listChangedFields(vm: ComputeNode, { machine }: Allocation): str
 export function hashMachines(vm: ComputeNode): { template: string; stable: string } {
   const { spec, status } = vm;
   const hash = (machine: MachineSpec): string =>
-    shortHash(canonicalJson(describeMachine({ networkMode: spec.network.mode, ...machine })));
+    shortHash(canonicalJson(describeMachine({ networkMode: networkModeOf(vm), ...machine })));
   const wanted = { ...spec, ...spec.resources, ...emulatedDevicesOf(spec) };
   const placed = status?.placement?.machine;
   return { template: hash(wanted), stable: hash(placed ? asApplied(vm, placed) : wanted) };
@@ -107,8 +108,10 @@ export function isPodOutdated(vm: PlacedVm, pod: Pod): boolean {
 }
 
 /** The guest has a static address, and a new pod may get another. */
-export const needsSameAddress = ({ spec: { network } }: ComputeNode): boolean =>
-  network.mode === 'Bridge' && network.addressing === 'Static' && network.podAnnotations === undefined;
+export const needsSameAddress = (vm: ComputeNode): boolean =>
+  networkModeOf(vm) === 'Bridge' &&
+  vm.spec.network.addressing === 'Static' &&
+  vm.spec.network.podAnnotations === undefined;
 
 type ChangeStatus = Pick<PlacedVm['status'], 'placement' | 'nextPlacement' | 'refusedChange'>;
 

@@ -8,7 +8,7 @@ import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { DiskBus } from '../../crds/compute/disks.ts';
 import type { Cdrom, VmImage } from '../../crds/compute/image.ts';
 import type { LivenessProbe } from '../../crds/compute/liveness-probe.ts';
-import type { NetworkModel } from '../../crds/compute/machine.ts';
+import type { NetworkMode, NetworkModel } from '../../crds/compute/machine.ts';
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
 import type { FreezePolicy, FreezeRecord } from './freeze.ts';
 import type { SshKeysReport, SshKeysRequest } from './guest-agent.ts';
@@ -54,7 +54,7 @@ export interface VmDefinition {
   freeze?: FreezePolicy;
   /** True once the VM has booted, or if it has no image to import. A missing disk is then reported, and never replaced by a new one. */
   requireDisk: boolean;
-  network: Pick<ComputeNodeSpec['network'], 'mode' | 'model' | 'addressing' | 'ports'> & { mac: string };
+  network: Pick<ComputeNodeSpec['network'], 'model' | 'addressing' | 'ports'> & { mode: NetworkMode; mac: string };
   /** `pinnedCPUs` has one host CPU per vCPU. Without it, the VM may use every CPU of the NUMA node. */
   numa?: { node: number; pinnedCPUs?: number[] };
   /** Instead of `numa`, for policy `Auto`. It never keeps a guest from starting, so an agent may ignore it. */

@@ -4,7 +4,9 @@ import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
+import { rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
+import { NETWORK_MODES } from './machine.ts';
 import { migrationSchema } from './migration.ts';
 import { recoverySchema } from './recovery.ts';
 import { restoreSchema } from './restore.ts';
@@ -121,6 +123,18 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('The latest time that the guest lost its power, crashed or was found hung.'),
     rootSizeGiB: count.optional().describe('Size of the root disk, rounded up. Known once the VM has booted.'),
+    imageSizeGiB: count
+      .optional()
+      .describe('The room that a new claim needs for the image or backup, if the spec has no `root.sizeGiB`.'),
+    rootStorage: rootStorageSchema
+      .optional()
+      .describe('Where the root disk is, as decided when the VM was placed. Absent if 0.9 or earlier placed it.'),
+    firstNetworkMode: z
+      .enum(NETWORK_MODES)
+      .optional()
+      .describe(
+        'The network mode with which the VM was placed. It applies while the spec has none. If 0.9 or earlier placed the VM, it is absent, and `Bridge` applies.',
+      ),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe('The firmware of the latest boot.'),
     configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),
     power: powerSchema.optional().describe('The power request in effect.'),

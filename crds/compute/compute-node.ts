@@ -1,4 +1,5 @@
 /** The ComputeNode schema. */
+
 import { z } from 'zod';
 import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE } from '../api.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
@@ -7,6 +8,7 @@ import { dnsLabel, timestamp } from '../primitives.ts';
 import { type Rule, withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
 import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-status.ts';
+import { defaultRules } from './default-rules.ts';
 import { deletionPolicySchema } from './deletion-policy.ts';
 import { dataDisksSchema, diskBusSchema, rootSchema } from './disks.ts';
 import { freezeSchema } from './guest-agent.ts';
@@ -119,8 +121,8 @@ type ProbeField = 'readinessProbe' | 'livenessProbe';
 
 const needsReachableGuest = (
   field: ProbeField,
-): Rule<Partial<Record<ProbeField, object>> & { network: { mode: string } }> => ({
-  cel: `!has(self.${field}) || self.network.mode != 'Attached'`,
+): Rule<Partial<Record<ProbeField, object>> & { network: { mode?: string } }> => ({
+  cel: `!has(self.${field}) || !has(self.network.mode) || self.network.mode != 'Attached'`,
   message: 'A probe cannot reach a guest in network mode Attached.',
   reason: 'FieldValueInvalid',
   fieldPath: `.${field}`,
@@ -140,7 +142,7 @@ const needsWindows = (field: WindowsField): Rule<Partial<Record<WindowsField | '
 export const computeNodeSpecSchema = withRules(
   z.object({
     resources: resourcesSchema.describe('Size of the VM. A change applies at the next start or restart.'),
-    root: rootSchema.default({ storage: 'NodeLocal' }).describe('The root disk.'),
+    root: rootSchema.default({}).describe('The root disk.'),
     guestOS: guestOSSchema
       .optional()
       .describe(
@@ -184,7 +186,7 @@ export const computeNodeSpecSchema = withRules(
         "A CPU model of qemu with any added and removed features, such as `EPYC-Rome,-xsaves,+amd-ssbd`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.",
       ),
     network: networkSchema
-      .default({ mode: 'Bridge', addressing: 'DHCP' })
+      .default({ addressing: 'DHCP' })
       .describe(
         'The network interface. Immutable, except for `model`, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.',
       ),
@@ -284,6 +286,7 @@ export const computeNodeDefinition: KindDefinition = {
   status: computeNodeStatusSchema,
   rules: [
     ...restoredSpecRules,
+    ...defaultRules,
     {
       // A size that the disk never reached can be taken back.
       cel: [

@@ -8,13 +8,15 @@ export const MAX_DATA_DISKS = 8;
 export const diskBusSchema = z.enum(['Virtio', 'SATA']);
 export type DiskBus = z.infer<typeof diskBusSchema>;
 
+export const rootStorageSchema = z.enum(['NodeLocal', 'PersistentVolumeClaim']);
+export type RootStorage = z.infer<typeof rootStorageSchema>;
+
 export const rootSchema = withRules(
   z.object({
-    storage: z
-      .enum(['NodeLocal', 'PersistentVolumeClaim'])
-      .default('NodeLocal')
+    storage: rootStorageSchema
+      .optional()
       .describe(
-        'Where a new disk is created: `NodeLocal` in a directory of the node, and `PersistentVolumeClaim` in a new claim. Immutable.',
+        'Where a new disk is created: `NodeLocal` in a directory of the node, and `PersistentVolumeClaim` in a new claim. Defaults to a claim if the cluster has a default StorageClass. Immutable once the VM has a disk.',
       ),
     sizeGiB: z
       .int32()
@@ -22,11 +24,11 @@ export const rootSchema = withRules(
       .max(65_536)
       .optional()
       .describe(
-        "Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Required for a new claim. Raising it grows the disk while the guest runs, or on SATA at its next boot.",
+        "Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Raising it grows the disk while the guest runs, or on SATA at its next boot.",
       ),
     storageClassName: dnsName
       .optional()
-      .describe("StorageClass of a new claim. Defaults to the cluster's default. Immutable."),
+      .describe("StorageClass of a new claim. Defaults to the cluster's default. Immutable once the VM has a disk."),
     disk: dnsName
       .optional()
       .describe(
@@ -40,15 +42,7 @@ export const rootSchema = withRules(
   }),
   [
     {
-      cel: "self.storage == 'NodeLocal' || has(self.sizeGiB) || has(self.disk) || has(self.claimName)",
-      message: 'A disk on a PersistentVolumeClaim must have a sizeGiB.',
-      reason: 'FieldValueRequired',
-      fieldPath: '.sizeGiB',
-      isValid: ({ storage, sizeGiB, disk, claimName }) =>
-        storage === 'NodeLocal' || (sizeGiB ?? disk ?? claimName) !== undefined,
-    },
-    {
-      cel: "self.storage != 'NodeLocal' || !has(self.storageClassName)",
+      cel: "!has(self.storage) || self.storage != 'NodeLocal' || !has(self.storageClassName)",
       message: 'A storageClassName requires storage PersistentVolumeClaim.',
       reason: 'FieldValueInvalid',
       fieldPath: '.storageClassName',
@@ -61,8 +55,8 @@ export const rootSchema = withRules(
       fieldPath: '.claimName',
       isValid: ({ disk, claimName }) => disk === undefined || claimName === undefined,
     },
-    // restored-spec.ts has the rules for storageClassName and disk.
-    ...['storage', 'claimName'].map(immutable),
+    // restored-spec.ts has the rules for storageClassName and disk, and default-rules.ts that for storage.
+    immutable('claimName'),
   ],
 );
 

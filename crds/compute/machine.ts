@@ -19,6 +19,7 @@ const portSchema = z.object({
 });
 
 export const NETWORK_MODES = ['Bridge', 'User', 'Nat', 'Attached'] as const;
+export type NetworkMode = (typeof NETWORK_MODES)[number];
 
 export const networkModelSchema = z.enum(['Virtio', 'E1000']);
 export type NetworkModel = z.infer<typeof networkModelSchema>;
@@ -47,9 +48,9 @@ export const timeZoneSchema = withRules(z.string().min(1).max(64), [
 const networkFields = z.object({
   mode: z
     .enum(NETWORK_MODES)
-    .default('Bridge')
+    .optional()
     .describe(
-      "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`.",
+      "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is `status.firstNetworkMode`.",
     ),
   model: networkModelSchema
     .optional()
@@ -90,7 +91,7 @@ const networkFields = z.object({
 type Network = z.infer<typeof networkFields>;
 
 const notInAttachedMode = (field: 'ports' | 'podAnnotations'): Rule<Network> => ({
-  cel: `self.mode != 'Attached' || !has(self.${field})`,
+  cel: `!has(self.mode) || self.mode != 'Attached' || !has(self.${field})`,
   message: `The field ${field} does not apply to mode Attached, in which the guest does not use the pod's address.`,
   reason: 'FieldValueInvalid',
   fieldPath: `.${field}`,
@@ -99,14 +100,14 @@ const notInAttachedMode = (field: 'ports' | 'podAnnotations'): Rule<Network> => 
 
 export const networkSchema = withRules(networkFields, [
   {
-    cel: "has(self.attachment) == (self.mode == 'Attached')",
+    cel: "has(self.attachment) == (has(self.mode) && self.mode == 'Attached')",
     message: 'Mode Attached requires an attachment, and no other mode has one.',
     reason: 'FieldValueInvalid',
     fieldPath: '.attachment',
     isValid: ({ mode, attachment }) => (attachment !== undefined) === (mode === 'Attached'),
   },
   {
-    cel: "self.mode != 'Attached' || self.addressing == 'DHCP'",
+    cel: "!has(self.mode) || self.mode != 'Attached' || self.addressing == 'DHCP'",
     message: "In mode Attached, the guest gets its address from the network's DHCP server or from its user data.",
     reason: 'FieldValueInvalid',
     fieldPath: '.addressing',
@@ -114,13 +115,7 @@ export const networkSchema = withRules(networkFields, [
   },
   notInAttachedMode('ports'),
   notInAttachedMode('podAnnotations'),
-  {
-    // A guest with a static address would keep that of its first boot.
-    cel: "self.mode == oldSelf.mode || self.addressing == 'DHCP' && self.mode in ['Bridge', 'Nat'] && oldSelf.mode in ['Bridge', 'Nat']",
-    message: 'The mode can change only between Bridge and Nat, and only with addressing DHCP.',
-    reason: 'FieldValueInvalid',
-    fieldPath: '.mode',
-  },
+  // default-rules.ts has the rule for mode.
   ...Object.keys(networkFields.shape)
     .filter((field) => field !== 'mode' && field !== 'model' && !hasRestoredSpecRule(`network.${field}`))
     .map(immutable),

@@ -2,7 +2,9 @@
  * Lets the manifest from before a loss apply to the restored ComputeNode. A restore replaces its image by the backup, pins its
  * UUID and MAC address, and may give its root disk another home. Once the VM has its data, none of these fields is read again.
  */
+
 import type { Rule } from '../rule.ts';
+import { CAN_CHOOSE_STORAGE } from './default-rules.ts';
 
 const FROM_BACKUP = 'has(oldSelf.spec.image) && has(oldSelf.spec.image.backup)';
 const HAS_DATA =
@@ -17,7 +19,7 @@ const EXCEPTIONS = {
   uuid: `!has(self.spec.uuid) && ${IS_RESTORED}`,
   'network.mac': `!has(self.spec.network.mac) && ${IS_RESTORED}`,
   'root.disk': `!has(oldSelf.spec.root.disk) && ${IS_RESTORED}`,
-  'root.storageClassName': IS_RESTORED,
+  'root.storageClassName': `${IS_RESTORED} || ${CAN_CHOOSE_STORAGE}`,
 };
 
 export type RestoredSpecPath = keyof typeof EXCEPTIONS;

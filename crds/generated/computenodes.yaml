@@ -65,10 +65,18 @@ spec:
               message: The field disk is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.root.disk
-            - rule: "(has(self.spec.root.storageClassName) ? has(oldSelf.spec.root.storageClassName) && self.spec.root.storageClassName == oldSelf.spec.root.storageClassName : !has(oldSelf.spec.root.storageClassName)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+            - rule: "(has(self.spec.root.storageClassName) ? has(oldSelf.spec.root.storageClassName) && self.spec.root.storageClassName == oldSelf.spec.root.storageClassName : !has(oldSelf.spec.root.storageClassName)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)) || (!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.rootStorage) && oldSelf.status.placement.state != 'Bound'))"
               message: The field storageClassName is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.root.storageClassName
+            - rule: "(!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.rootStorage) && oldSelf.status.placement.state != 'Bound') || (has(self.spec.root.storage) ? self.spec.root.storage : '') == (has(oldSelf.spec.root.storage) ? oldSelf.spec.root.storage : '') || (has(self.spec.root.storage) ? self.spec.root.storage : (has(oldSelf.status) && has(oldSelf.status.rootStorage) ? oldSelf.status.rootStorage : 'NodeLocal')) == (has(oldSelf.status) && has(oldSelf.status.rootStorage) ? oldSelf.status.rootStorage : (has(oldSelf.spec.root.storage) ? oldSelf.spec.root.storage : 'NodeLocal'))"
+              message: The field storage is immutable once the VM has a disk.
+              reason: FieldValueInvalid
+              fieldPath: .spec.root.storage
+            - rule: "(has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) == (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) || self.spec.network.addressing == 'DHCP' && (has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) in ['Bridge', 'Nat'] && (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) in ['Bridge', 'Nat']"
+              message: The mode can change only between Bridge and Nat, and only with addressing DHCP.
+              reason: FieldValueInvalid
+              fieldPath: .spec.network.mode
             - rule: "!has(oldSelf.spec.root.sizeGiB) || has(self.spec.root.sizeGiB) && self.spec.root.sizeGiB >= oldSelf.spec.root.sizeGiB || has(self.spec.root.sizeGiB) && has(oldSelf.status) && has(oldSelf.status.rootSizeGiB) && self.spec.root.sizeGiB >= oldSelf.status.rootSizeGiB"
               message: A disk cannot shrink, so sizeGiB cannot be lowered or removed.
               reason: FieldValueInvalid
@@ -122,11 +130,11 @@ spec:
                   message: An empty disk must have a root.sizeGiB.
                   reason: FieldValueRequired
                   fieldPath: .root.sizeGiB
-                - rule: "!has(self.readinessProbe) || self.network.mode != 'Attached'"
+                - rule: "!has(self.readinessProbe) || !has(self.network.mode) || self.network.mode != 'Attached'"
                   message: A probe cannot reach a guest in network mode Attached.
                   reason: FieldValueInvalid
                   fieldPath: .readinessProbe
-                - rule: "!has(self.livenessProbe) || self.network.mode != 'Attached'"
+                - rule: "!has(self.livenessProbe) || !has(self.network.mode) || self.network.mode != 'Attached'"
                   message: A probe cannot reach a guest in network mode Attached.
                   reason: FieldValueInvalid
                   fieldPath: .livenessProbe
@@ -159,16 +167,11 @@ spec:
                       maximum: 4194304
                       format: int32
                 root:
-                  default:
-                    storage: NodeLocal
+                  default: {}
                   description: The root disk.
                   type: object
                   x-kubernetes-validations:
-                    - rule: self.storage == 'NodeLocal' || has(self.sizeGiB) || has(self.disk) || has(self.claimName)
-                      message: A disk on a PersistentVolumeClaim must have a sizeGiB.
-                      reason: FieldValueRequired
-                      fieldPath: .sizeGiB
-                    - rule: self.storage != 'NodeLocal' || !has(self.storageClassName)
+                    - rule: "!has(self.storage) || self.storage != 'NodeLocal' || !has(self.storageClassName)"
                       message: A storageClassName requires storage PersistentVolumeClaim.
                       reason: FieldValueInvalid
                       fieldPath: .storageClassName
@@ -176,30 +179,25 @@ spec:
                       message: Only one of disk and claimName may be set.
                       reason: FieldValueInvalid
                       fieldPath: .claimName
-                    - rule: "has(self.storage) ? has(oldSelf.storage) && self.storage == oldSelf.storage : !has(oldSelf.storage)"
-                      message: The field storage is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .storage
                     - rule: "has(self.claimName) ? has(oldSelf.claimName) && self.claimName == oldSelf.claimName : !has(oldSelf.claimName)"
                       message: The field claimName is immutable.
                       reason: FieldValueInvalid
                       fieldPath: .claimName
                   properties:
                     storage:
-                      default: NodeLocal
-                      description: "Where a new disk is created: `NodeLocal` in a directory of the node, and `PersistentVolumeClaim` in a new claim. Immutable."
+                      description: "Where a new disk is created: `NodeLocal` in a directory of the node, and `PersistentVolumeClaim` in a new claim. Defaults to a claim if the cluster has a default StorageClass. Immutable once the VM has a disk."
                       type: string
                       enum:
                         - NodeLocal
                         - PersistentVolumeClaim
                     sizeGiB:
-                      description: Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Required for a new claim. Raising it grows the disk while the guest runs, or on SATA at its next boot.
+                      description: Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Raising it grows the disk while the guest runs, or on SATA at its next boot.
                       type: integer
                       minimum: 1
                       maximum: 65536
                       format: int32
                     storageClassName:
-                      description: StorageClass of a new claim. Defaults to the cluster's default. Immutable.
+                      description: StorageClass of a new claim. Defaults to the cluster's default. Immutable once the VM has a disk.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -521,31 +519,26 @@ spec:
                       reason: FieldValueInvalid
                 network:
                   default:
-                    mode: Bridge
                     addressing: DHCP
                   description: The network interface. Immutable, except for `model`, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.
                   type: object
                   x-kubernetes-validations:
-                    - rule: has(self.attachment) == (self.mode == 'Attached')
+                    - rule: has(self.attachment) == (has(self.mode) && self.mode == 'Attached')
                       message: Mode Attached requires an attachment, and no other mode has one.
                       reason: FieldValueInvalid
                       fieldPath: .attachment
-                    - rule: self.mode != 'Attached' || self.addressing == 'DHCP'
+                    - rule: "!has(self.mode) || self.mode != 'Attached' || self.addressing == 'DHCP'"
                       message: In mode Attached, the guest gets its address from the network's DHCP server or from its user data.
                       reason: FieldValueInvalid
                       fieldPath: .addressing
-                    - rule: self.mode != 'Attached' || !has(self.ports)
+                    - rule: "!has(self.mode) || self.mode != 'Attached' || !has(self.ports)"
                       message: The field ports does not apply to mode Attached, in which the guest does not use the pod's address.
                       reason: FieldValueInvalid
                       fieldPath: .ports
-                    - rule: self.mode != 'Attached' || !has(self.podAnnotations)
+                    - rule: "!has(self.mode) || self.mode != 'Attached' || !has(self.podAnnotations)"
                       message: The field podAnnotations does not apply to mode Attached, in which the guest does not use the pod's address.
                       reason: FieldValueInvalid
                       fieldPath: .podAnnotations
-                    - rule: self.mode == oldSelf.mode || self.addressing == 'DHCP' && self.mode in ['Bridge', 'Nat'] && oldSelf.mode in ['Bridge', 'Nat']
-                      message: The mode can change only between Bridge and Nat, and only with addressing DHCP.
-                      reason: FieldValueInvalid
-                      fieldPath: .mode
                     - rule: "has(self.attachment) ? has(oldSelf.attachment) && self.attachment == oldSelf.attachment : !has(oldSelf.attachment)"
                       message: The field attachment is immutable.
                       reason: FieldValueInvalid
@@ -564,8 +557,7 @@ spec:
                       fieldPath: .podAnnotations
                   properties:
                     mode:
-                      default: Bridge
-                      description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`."
+                      description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is `status.firstNetworkMode`."
                       type: string
                       enum:
                         - Bridge
@@ -1256,6 +1248,26 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   format: int32
+                imageSizeGiB:
+                  description: The room that a new claim needs for the image or backup, if the spec has no `root.sizeGiB`.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                rootStorage:
+                  description: Where the root disk is, as decided when the VM was placed. Absent if 0.9 or earlier placed it.
+                  type: string
+                  enum:
+                    - NodeLocal
+                    - PersistentVolumeClaim
+                firstNetworkMode:
+                  description: The network mode with which the VM was placed. It applies while the spec has none. If 0.9 or earlier placed the VM, it is absent, and `Bridge` applies.
+                  type: string
+                  enum:
+                    - Bridge
+                    - User
+                    - Nat
+                    - Attached
                 firmware:
                   description: The firmware of the latest boot.
                   type: string

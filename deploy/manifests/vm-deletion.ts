@@ -30,7 +30,7 @@ const MARKED = {
 const VM = 'variables.vm';
 const NAME = `string(${VM}.metadata.name)`;
 const IS_UNMARKED = `${VM}.metadata.?labels[?"${DELETE_PROTECTION_LABEL}"].orValue("false") == "false"`;
-const IS_ON_CLAIM = `${VM}.spec.root.storage == "PersistentVolumeClaim"`;
+const IS_ON_CLAIM = `${VM}.?status.?rootStorage.orValue(${VM}.spec.root.?storage.orValue("")) == "PersistentVolumeClaim"`;
 /** The opposite of `hasNoDiskYet`, for a disk that the VM has created. */
 const HAS_OWN_DISK = [
   `!has(${VM}.spec.root.disk) && !has(${VM}.spec.root.claimName) && ${VM}.?status.?placement.hasValue()`,

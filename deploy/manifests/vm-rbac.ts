@@ -20,7 +20,7 @@ const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
 const VM_CLUSTER_RULES: PolicyRule[] = [
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes', 'persistentvolumes'], WATCH),
-  // To say why a claim has no volume.
+  // To find the default one, and to say why a claim has no volume.
   rule('storage.k8s.io', ['storageclasses'], WATCH),
   rule('', ['secrets'], ['get', 'create', 'delete']),
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch', 'delete']),

@@ -25,6 +25,12 @@ import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import { readVolumeClaimOwner } from '../qemu/reports.ts';
 import type { CachedPod } from './cached-pod.ts';
 
+/** The API server accepts both annotations. */
+const DEFAULT_CLASS_KEYS = [
+  'storageclass.kubernetes.io/is-default-class',
+  'storageclass.beta.kubernetes.io/is-default-class',
+];
+
 const ownerKey = ({ namespace, name }: Partial<DiskOwner>): string => `${namespace}/${name}`;
 
 /** The indexes of the pod store that this module reads. */
@@ -69,6 +75,13 @@ export class StorageCache implements ClusterStorage {
     return this.claims.in(namespace).isSynced && this.volumes.isSynced;
   }
 
+  hasDefaultClass(): boolean | undefined {
+    if (!this.classes.isSynced) return undefined;
+    return this.classes
+      .list()
+      .some(({ metadata }) => DEFAULT_CLASS_KEYS.some((key) => metadata.annotations?.[key] === 'true'));
+  }
+
   findVolumeClaim(namespace: string, name: string): VolumeClaim | undefined {
     const claim = this.claims.get({ namespace, name });
     if (claim === undefined) return undefined;
@@ -85,6 +98,7 @@ export class StorageCache implements ClusterStorage {
       requestMiB: toMiB(spec?.resources?.requests?.storage),
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
+      storageClass: spec?.storageClassName,
       missingClass: this.#findMissingClass(claim),
       usedBy: metadata.labels?.[USED_BY_LABEL],
       backup: metadata.labels?.[BACKUP_LABEL],

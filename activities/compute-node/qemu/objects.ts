@@ -1,7 +1,7 @@
 /** The objects that a VM's pod depends on. None has an owner reference, so the garbage collector cannot delete a disk. */
 import { toGuestConfig } from '../../../core/compute-node/definition.ts';
 import { rootVolumeClaimMarks } from '../../../core/compute-node/disks/protection.ts';
-import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
+import { rootRoomGiB, volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import {
   GUEST_CONFIG_KEY,
   INSTANCE_LABEL,
@@ -42,7 +42,7 @@ export const volumeClaimResources = (sizeGiB: number): { requests: { storage: st
 });
 
 export function renderVolumeClaim(vm: PlacedVm): Manifest {
-  const { sizeGiB = 0, storageClassName } = vm.spec.root;
+  const { storageClassName } = vm.spec.root;
   const metadata = instanceMetadata(vm);
   const { labels, annotations } = rootVolumeClaimMarks(vm);
   return {
@@ -50,7 +50,7 @@ export function renderVolumeClaim(vm: PlacedVm): Manifest {
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName,
-      resources: volumeClaimResources(volumeClaimGiBFor(sizeGiB)),
+      resources: volumeClaimResources(volumeClaimGiBFor(rootRoomGiB(vm))),
     },
   };
 }

@@ -14,8 +14,8 @@ test('a VM without a status shows its spec', () => {
 
     Image:      example/guest:1
     Size:       1 vCPU, 128 MiB
-    Disk:       NodeLocal
-    Network:    Bridge
+    Disk:       a claim if the cluster has a default StorageClass
+    Network:    Nat
     Power:      Running, requested by the spec"
   `);
 });

@@ -1,4 +1,5 @@
 /** Describes the settings and the state of a VM, as labeled texts. */
+import { networkModeOf, requestedStorageOf, rootStorageOf } from '../../../core/compute-node/defaults.ts';
 import { type EmulatedDevices, emulatedDevicesOf } from '../../../core/compute-node/emulated-devices.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
@@ -16,7 +17,12 @@ export function describeVm(vm: ComputeNode): Record<string, string | undefined> 
     Disk: describeRoot(vm),
     'Data disks': describeDataDisks(vm),
     CD: describeCdrom(vm),
-    Network: joinParts(placement?.machine?.networkMode ?? network.mode, network.attachment, status.address, status.mac),
+    Network: joinParts(
+      placement?.machine?.networkMode ?? networkModeOf(vm),
+      network.attachment,
+      status.address,
+      status.mac,
+    ),
     Devices: describeDevices(vm),
     'Guest agent': status.guestAddresses && joinParts('connected', ...status.guestAddresses),
     'SSH users': status.sshKeys?.users?.join(', ') || undefined,
@@ -43,13 +49,18 @@ export function describeSize({ spec, status }: ComputeNode): string {
   return besideSpec(machine && format(machine), format(spec.resources));
 }
 
-function describeRoot({ spec: { root }, status }: ComputeNode): string {
+function describeRoot(vm: ComputeNode): string {
+  const {
+    spec: { root },
+    status,
+  } = vm;
   const [actual, wanted] = [status?.rootSizeGiB, root.sizeGiB].map((size) => (size ? `${size} GiB` : undefined));
   const size = wanted === undefined ? actual : besideSpec(actual, wanted);
   if (root.disk !== undefined) return joinParts(`existing disk ${root.disk}`, size);
   if (root.claimName !== undefined)
     return joinParts(`existing claim ${status?.placement?.claimName ?? root.claimName}`, size);
-  return joinParts(root.storage, size, root.storageClassName);
+  const storage = status?.placement === undefined ? requestedStorageOf(vm) : rootStorageOf(vm);
+  return joinParts(storage ?? 'a claim if the cluster has a default StorageClass', size, root.storageClassName);
 }
 
 function describeDataDisks(vm: ComputeNode): string | undefined {

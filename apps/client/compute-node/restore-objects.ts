@@ -121,11 +121,11 @@ function buildRoot(context: Context, root: Root): { root: Root; claims: Persiste
     const claim = buildClaim(context, { ...wanted, volumeMode: 'Filesystem' }, diskMiB);
     return { root: { ...root, sizeGiB, claimName: claim.metadata.name }, claims: [claim] };
   }
-  if (recorded === undefined && root.storage === 'NodeLocal')
+  if (recorded === undefined && root.storage !== 'PersistentVolumeClaim')
     return { root: { storage: 'NodeLocal', sizeGiB }, claims: [] };
   const ownClass = root.disk === undefined ? root.storageClassName : recorded?.storageClassName || undefined;
   const storageClassName = storageClass ?? ownClass;
-  return { root: { storage: 'PersistentVolumeClaim', sizeGiB: neededGiB, storageClassName }, claims: [] };
+  return { root: { storage: 'PersistentVolumeClaim', sizeGiB, storageClassName }, claims: [] };
 }
 
 function buildClaim(context: Context, recorded: RecordedVolumeClaim, diskMiB: number): PersistentVolumeClaim {

@@ -7,11 +7,12 @@ import { buildRestoreObjects } from './restore-objects.ts';
 
 const REQUEST = { namespace: 'default', backup: 'monday' };
 const KEPT = { userDataSecretRef: { name: 'init' }, dataDisks: [{ name: 'logs', claimName: 'logs' }] };
-const FIXED = { addressing: 'Static', podAnnotations: { ip: '192.0.2.1' } };
+const FIXED = { mode: 'Bridge', addressing: 'Static', podAnnotations: { ip: '192.0.2.1' } };
 const OWN = { hostname: 'db', podLabels: { app: 'db' }, network: FIXED };
 const DROPPED = { placement: { nodeName: 'dead' }, restart: { id: '1' }, powerState: 'Stopped' };
 const SNAPSHOT = snapshotOf({ ...KEPT, ...OWN, ...DROPPED }, [{ name: 'recovered', dataDisk: 'logs' }]);
-const specWith = (fields: object) => computeNode('db', { image: { backup: 'monday' }, ...KEPT, ...fields }).spec;
+const specWith = (fields: object) =>
+  computeNode('db', { image: { backup: 'monday' }, root: { storage: 'NodeLocal' }, ...KEPT, ...fields }).spec;
 
 test('the VM returns with its identity and its claims, on any node', () => {
   const { vm, claims } = buildRestoreObjects(SNAPSHOT, REQUEST);
@@ -29,7 +30,7 @@ test.each([
   [{ namespace: 'other' }, 'logs'],
 ])('a copy with %j shares nothing with the original', (request, claimName) => {
   const { vm } = buildRestoreObjects(SNAPSHOT, { ...REQUEST, ...request });
-  expect(vm.spec).toEqual(specWith({ dataDisks: [{ name: 'logs', claimName }] }));
+  expect(vm.spec).toEqual(specWith({ network: { mode: 'Bridge' }, dataDisks: [{ name: 'logs', claimName }] }));
   expect(vm.metadata.labels).toEqual({ tier: 'db' });
 });
 
@@ -49,12 +50,27 @@ test('a backup that was taken after a recovery restores the claim that the spec 
   expect(claims).toMatchObject([{ metadata: { name: 'logs' } }]);
 });
 
+test.each([
+  [undefined, 'Bridge'],
+  ['Nat', 'Nat'],
+])('a VM whose spec has no network mode, and whose status has %s, is restored with %s', (firstNetworkMode, mode) => {
+  const { task } = toUploadPod({
+    backup: { metadata: { namespace: 'default', name: 'monday' }, spec: {}, status: {} },
+    repository: { spec: {} },
+    vm: { ...computeNode('db'), status: { placement: {}, firstNetworkMode } },
+    claims: [],
+  } as never);
+  const { spec } = buildRestoreObjects({ ...SNAPSHOT, vm: task.record.vm }, REQUEST).vm;
+  expect(spec).toMatchObject({ network: { mode }, root: { storage: 'NodeLocal' } });
+});
+
 const ON_CLAIM = { storage: 'PersistentVolumeClaim' };
 
 test.each([
-  [{ sizeGiB: 4 }, [], { sizeGiB: 10 }, []],
-  [{ disk: UUID }, [], {}, []],
-  [{ disk: 'vm-db-1' }, [{}], { ...ON_CLAIM, sizeGiB: 10, storageClassName: 'fast' }, []],
+  [{ sizeGiB: 4 }, [], { storage: 'NodeLocal', sizeGiB: 10 }, []],
+  [{ disk: UUID }, [], { storage: 'NodeLocal' }, []],
+  [{ disk: 'vm-db-1' }, [{}], { ...ON_CLAIM, storageClassName: 'fast' }, []],
+  [{}, [{}], { ...ON_CLAIM, storageClassName: 'fast' }, []],
   [{ ...ON_CLAIM, sizeGiB: 20 }, [{}], { ...ON_CLAIM, sizeGiB: 20, storageClassName: 'fast' }, []],
   [{ claimName: 'own' }, [{ sizeBytes: 10 * GIB }], { claimName: 'own' }, ['11060Mi']],
   [{ claimName: 'own', sizeGiB: 20 }, [{}], { claimName: 'own', sizeGiB: 20 }, ['22Gi']],
@@ -63,7 +79,7 @@ test.each([
     ...REQUEST,
     storageClass: 'fast',
   });
-  expect(vm.spec.root).toEqual({ storage: 'NodeLocal', ...expected });
+  expect(vm.spec.root).toEqual(expected);
   expect(vm.spec.deletionPolicy).toBe('Retain');
   expect(claims.map(({ spec }) => spec?.resources?.requests?.storage)).toEqual(sizes);
 });

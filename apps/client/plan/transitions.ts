@@ -1,7 +1,10 @@
 /** The CRDs' transition rules, for a client dry run. They exist only in CEL, which the API server evaluates. */
+
+import { networkModeOf, rootStorageOf } from '../../../core/compute-node/defaults.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { STORAGE_IMMUTABLE } from '../../../crds/compute/default-rules.ts';
 import { NUMA_IMMUTABLE } from '../../../crds/compute/machine.ts';
 import type { RestoredSpecPath } from '../../../crds/compute/restored-spec.ts';
 import { immutable } from '../../../crds/compute/rules.ts';
@@ -52,8 +55,17 @@ function checkKind(live: KubernetesObject, next: KubernetesObject): string[] {
   }
 }
 
-function checkVm({ spec: before, status }: ComputeNode, { spec: after }: ComputeNode): string[] {
-  const modes = [before.network.mode, after.network.mode];
+const canChooseStorage = (status: ComputeNode['status']): boolean =>
+  status?.placement === undefined || (status.rootStorage !== undefined && status.placement.state !== 'Bound');
+
+function checkVm(live: ComputeNode, { spec: after }: ComputeNode): string[] {
+  const { spec: before, status } = live;
+  const next = { ...live, spec: after };
+  const isStorageAllowed =
+    canChooseStorage(status) ||
+    before.root.storage === after.root.storage ||
+    (after.root.storage ?? rootStorageOf(next)) === rootStorageOf(live);
+  const modes = [live, next].map(networkModeOf);
   const isModeAllowed =
     modes[0] === modes[1] ||
     (after.network.addressing === 'DHCP' && modes.every((mode) => mode === 'Bridge' || mode === 'Nat'));
@@ -64,6 +76,7 @@ function checkVm({ spec: before, status }: ComputeNode, { spec: after }: Compute
   return [
     ...(isNumaAllowed ? [] : [`spec.numa: ${NUMA_IMMUTABLE}`]),
     ...(isModeAllowed ? [] : ['spec.network.mode: It can change only between Bridge and Nat, with addressing DHCP.']),
+    ...(isStorageAllowed ? [] : [`spec.root.storage: ${STORAGE_IMMUTABLE}`]),
     ...((after.root.sizeGiB ?? 0) < minGiB ? ['spec.root.sizeGiB: A disk cannot shrink.'] : []),
   ];
 }
@@ -79,7 +92,8 @@ function checkRestoredSpec({ spec: before, status }: ComputeNode, { spec: after 
     uuid: before.uuid === after.uuid || (isRestored && after.uuid === undefined),
     'network.mac': before.network.mac === after.network.mac || (isRestored && after.network.mac === undefined),
     'root.disk': before.root.disk === after.root.disk || (isRestored && before.root.disk === undefined),
-    'root.storageClassName': before.root.storageClassName === after.root.storageClassName || isRestored,
+    'root.storageClassName':
+      before.root.storageClassName === after.root.storageClassName || isRestored || canChooseStorage(status),
   };
   return Object.entries(isAllowed)
     .filter(([, allowed]) => !allowed)

@@ -11,6 +11,7 @@ const DELETED = { phase: 'Failed', reason: 'ComputeNodeDeleted', transfer: undef
 const REPOSITORY = {
   object: { spec: {}, status: { phase: 'Ready', listedAt: LONG_AGO } },
   isKnownIn: () => true,
+  hasDefaultClass: () => false,
   running: [],
   queued: [],
 } as unknown as ObservedRepository;

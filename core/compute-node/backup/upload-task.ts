@@ -1,4 +1,5 @@
 /** What the restic pod of a backup is told: the record of the VM, the size of the stage, and where to read the disks. */
+
 import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
@@ -9,6 +10,7 @@ import { locationOf, type ResticPodInput } from '../../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../../restic/protocol.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
+import { networkModeOf } from '../defaults.ts';
 import { DATA_OF_LABEL } from '../disks/discarded-claim.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
@@ -75,7 +77,8 @@ function toManifest(vm: StoredVm): string {
     claimName: volumeClaimInSpec(vm, claimName),
   }));
   const booted = withDevicesOf(spec, status.placement.machine ?? {});
-  return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...booted, dataDisks } });
+  const network = { ...booted.network, mode: networkModeOf(vm) };
+  return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...booted, network, dataDisks } });
 }
 
 export function toUploadPod(input: UploadInput): ResticPodInput & { task: BackupTask } {

@@ -3,6 +3,7 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm, Pod } from '../../../crds/kubernetes.ts';
+import { rootStorageOf } from '../defaults.ts';
 import { otherSideOf } from '../migration/record.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
 import { DISK_MISSING, type DiskOwner, type Remnant } from '../protocol.ts';
@@ -38,6 +39,7 @@ export interface VolumeClaim {
   capacityMiB?: number;
   /** The nodes that can reach its volume. Absent if all can. */
   nodeTerms?: NodeSelectorTerm[];
+  storageClass?: string;
   /** The StorageClass that it names, if that does not exist and the claim has no volume. */
   missingClass?: string;
   usedBy?: string;
@@ -72,10 +74,11 @@ export const usesExistingDisk = ({ spec: { root } }: ComputeNode): boolean =>
 export const hasNoDiskYet = (vm: ComputeNode): boolean =>
   !vm.status?.bootCount && vm.status?.restore?.completedAt === undefined && !usesExistingDisk(vm);
 
-export function rootDiskOf({ metadata: { namespace = '', name }, spec }: ComputeNode, placement: Placement): DiskRef {
+export function rootDiskOf(vm: ComputeNode, placement: Placement): DiskRef {
+  const { namespace = '', name } = vm.metadata;
   const { diskId, claimName, instanceId } = placement;
   if (claimName !== undefined) return { namespace, claimName };
-  if (diskId !== undefined || spec.root.storage === 'NodeLocal') return { diskId: diskId ?? instanceId };
+  if (diskId !== undefined || rootStorageOf(vm) === 'NodeLocal') return { diskId: diskId ?? instanceId };
   return { namespace, claimName: instanceName(name, instanceId) };
 }
 

@@ -28,6 +28,7 @@ const CLAIMS: Record<string, Partial<VolumeClaim>> = {
 };
 const STORAGE: ClusterStorage = {
   isKnownIn: () => true,
+  hasDefaultClass: () => false,
   findVolumeClaim: (_namespace, name) =>
     CLAIMS[name] && {
       name,

@@ -1,8 +1,16 @@
 /** A claim is larger than its disk, so that a full disk still fits beside the qcow2 and file system metadata. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 
 const OVERHEAD_PERCENT = 8;
 /** The most that `status` can store. */
 const MAX_MIB = 2 ** 31 - 1;
+
+/** Most cloud images fit, and the claim has 10Gi. */
+const DEFAULT_ROOM_GIB = 9;
+
+/** The room for the root disk in a new claim. Without `sizeGiB`, the disk has the size of its image, which only the agent learns. */
+export const rootRoomGiB = ({ spec, status }: ComputeNode): number =>
+  spec.root.sizeGiB ?? Math.max(DEFAULT_ROOM_GIB, status?.imageSizeGiB ?? 0, status?.rootSizeGiB ?? 0);
 
 export const volumeClaimGiBFor = (diskGiB: number): number => Math.ceil((diskGiB * (100 + OVERHEAD_PERCENT)) / 100);
 

@@ -32,7 +32,7 @@ const textOf = (...args: Parameters<typeof forecastDrain>) =>
     .join('\n');
 
 test.each([
-  {},
+  { network: { mode: 'Bridge' } },
   NAT,
   PORTABLE,
   { ...PORTABLE, root: { claimName: 'own' } },

@@ -5,6 +5,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { AGENT_OUTDATED } from '../agent-protocol.ts';
+import { networkModeOf } from '../defaults.ts';
 import { isPlaced, type Vm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -85,7 +86,7 @@ function listAttachedDisks(vm: ComputeNode): (AttachedDisk | undefined)[] {
 
 function explainMachine(vm: ComputeNode): string | undefined {
   const dataDisks = listAttachedDisks(vm).filter((disk) => disk !== undefined);
-  return findMachineBlocker(vm, vm.spec.network.mode, dataDisks)?.message;
+  return findMachineBlocker(vm, networkModeOf(vm), dataDisks)?.message;
 }
 
 const stays = (whyNotLive: string | undefined): DrainBlocker => ({

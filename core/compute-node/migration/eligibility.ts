@@ -7,6 +7,7 @@ import type { Cause } from '../../cause.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { findOutdatedAgent } from '../agent-protocol.ts';
 import { isEjecting } from '../cdrom.ts';
+import { networkModeOf } from '../defaults.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -63,7 +64,7 @@ export function findMachineBlocker(
 
 export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
   const { machine, node } = vm.status.placement;
-  const blocker = findMachineBlocker(vm, machine?.networkMode ?? vm.spec.network.mode, machine?.dataDisks);
+  const blocker = findMachineBlocker(vm, machine?.networkMode ?? networkModeOf(vm), machine?.dataDisks);
   if (blocker !== undefined) return blocker;
   if (instance.hasUniqueCpu && usesHostCpu(machine?.cpuModel))
     return {

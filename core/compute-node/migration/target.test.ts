@@ -54,6 +54,7 @@ function choose(
     nodes: [node('n'), node('n2', target)],
     storage: {
       isKnownIn: () => true,
+      hasDefaultClass: () => false,
       findVolumeClaim: (_: string, name: string) => ({ name }),
       findDisks: () => [],
       podsUsing: () => [],

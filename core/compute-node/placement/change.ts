@@ -3,6 +3,7 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Cause } from '../../cause.ts';
+import { networkModeOf } from '../defaults.ts';
 import { withDevicesOf } from '../emulated-devices.ts';
 import { matchesSpec } from '../machine-change.ts';
 import { place, stillFits } from './place.ts';
@@ -33,7 +34,7 @@ export function withoutChange(vm: ComputeNode): ComputeNode {
   if (placement?.machine === undefined || matchesSpec(vm, placement)) return vm;
   const {
     cpuModel,
-    networkMode = vm.spec.network.mode,
+    networkMode = networkModeOf(vm),
     dataDisks,
     cdrom,
     readinessProbe,

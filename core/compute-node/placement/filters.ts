@@ -3,6 +3,7 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
+import { networkModeOf } from '../defaults.ts';
 import { DISK_REJECTIONS } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
 import { wantedNodeOf } from '../restore/overrides.ts';
@@ -65,7 +66,7 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!matchesLabelSelector({ matchLabels: nodeSelector }, node.labels)) return 'nodeSelector';
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
-  if (node.bridgeError !== undefined && usesTap(vm.spec.network)) return 'bridge';
+  if (node.bridgeError !== undefined && usesTap({ mode: networkModeOf(vm) })) return 'bridge';
   return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
 

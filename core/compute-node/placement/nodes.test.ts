@@ -59,9 +59,9 @@ test.each<[string, object, Partial<NodeInventory>]>([
     numaNode: 0,
     cpuMillis: 250,
     memoryMiB: MEMORY,
-    machine: { vcpus: 1, memoryMiB: 128, networkMode: 'Bridge' },
+    machine: { vcpus: 1, memoryMiB: 128, networkMode: 'Nat' },
   };
-  expect(place(input(spec, [node]))).toEqual({ allocation, candidates: expect.any(Array) });
+  expect(place(input(spec, [node]))).toEqual({ allocation, rootStorage: 'NodeLocal', candidates: expect.any(Array) });
 });
 
 test('the message counts nodes by cause, and does not change with unrelated pods', () => {

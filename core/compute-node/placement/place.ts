@@ -4,6 +4,7 @@ import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { toMachineCdrom } from '../cdrom.ts';
+import { chooseRootStorage, networkModeOf } from '../defaults.ts';
 import { DISK_REJECTIONS, type FindHolder, indexHolders } from '../disks/disk.ts';
 import { resolveDisks } from '../disks/resolve.ts';
 import { emulatedDevicesOf } from '../emulated-devices.ts';
@@ -21,6 +22,8 @@ const MAX_CANDIDATES = 32;
 const MAX_CLUSTERS_IN_MESSAGE = 3;
 /** The message also goes into an Event, which has this limit. */
 const MAX_MESSAGE_LENGTH = 1024;
+const CLASSES_UNKNOWN =
+  'the controller has not listed the StorageClasses, which decide the default of spec.root.storage. Set that field, or see holdfast doctor';
 
 type RejectedCluster = ClusterRejection & { cluster: string };
 
@@ -43,8 +46,11 @@ export function place(input: PlacementInput): PlacementResult {
     0,
     MAX_CANDIDATES,
   );
-  if (selected !== undefined)
-    return { candidates, allocation: toAllocation(vm, selected, request), diskOwner: selected.disks.owner };
+  if (selected !== undefined) {
+    const { cluster, disks } = selected;
+    const rootStorage = chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass());
+    return { candidates, allocation: toAllocation(vm, selected, request), diskOwner: disks.owner, rootStorage };
+  }
   const diskReason = DISK_REJECTIONS.find((reason) => reason === rejected[0]?.reason);
   const hasMatch = rejected.some(({ reason }) => reason === 'NoCapacity' || reason === 'NoNodes');
   const reason = diskReason ?? (hasMatch ? 'NoCapacity' : 'NoMatchingCluster');
@@ -69,9 +75,10 @@ function prepareFit(
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
       resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined });
-    return 'reason' in disks
-      ? disks
-      : { vm, policy, migration, request, disks, reservations: reservationsIn(cluster.uid) };
+    if ('reason' in disks) return disks;
+    if (vm.status?.placement === undefined && !chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass()))
+      return { reason: 'ClaimsUnknown', message: CLASSES_UNKNOWN };
+    return { vm, policy, migration, request, disks, reservations: reservationsIn(cluster.uid) };
   };
 }
 
@@ -111,7 +118,7 @@ function clustersToConsider({ vm, clusters, restoreTo }: PlacementInput): Cluste
 }
 
 function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, request: Amount): Allocation {
-  const { resources, cpuModel, network, readinessProbe } = vm.spec;
+  const { resources, cpuModel, readinessProbe } = vm.spec;
   const dataDisks = disks.dataDisks.length > 0 ? disks.dataDisks : undefined;
   const cdrom = toMachineCdrom(vm.spec.cdrom);
   // The highest CPUs are taken first, because hosts usually keep the lowest for interrupts and system daemons.
@@ -128,7 +135,7 @@ function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, req
       ...resources,
       ...emulatedDevicesOf(vm.spec),
       cpuModel,
-      networkMode: network.mode,
+      networkMode: networkModeOf(vm),
       dataDisks,
       cdrom,
       readinessProbe,

@@ -4,6 +4,7 @@ import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeClusterSpec } from '../../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
+import type { RootStorage } from '../../../crds/compute/disks.ts';
 import type { Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { Disk, DiskRef, DiskRejection, VolumeClaim } from '../disks/disk.ts';
 import type { DiskOwner, NodeReport, NumaNode } from '../protocol.ts';
@@ -39,6 +40,8 @@ export interface NodeFailure {
 export interface ClusterStorage {
   /** False until the namespace's claims and the volumes are listed. */
   isKnownIn(namespace: string): boolean;
+  /** Undefined until the StorageClasses are listed. */
+  hasDefaultClass(): boolean | undefined;
   findVolumeClaim(namespace: string, name: string): VolumeClaim | undefined;
   /** There are several if a user has copied the directory to another node. */
   findLocalDisks(id: string): { node: string; owner?: DiskOwner }[];
@@ -98,6 +101,6 @@ export interface PlacementInput {
 
 /** `message` names the spec field that could not be satisfied. */
 export type PlacementResult = { candidates: Candidate[] } & (
-  | { allocation: Allocation; diskOwner?: DiskOwner }
+  | { allocation: Allocation; diskOwner?: DiskOwner; rootStorage?: RootStorage }
   | { reason: 'NoCapacity' | 'NoMatchingCluster' | DiskRejection['reason']; message: string }
 );

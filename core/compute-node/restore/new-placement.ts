@@ -43,7 +43,11 @@ export function withoutLostDisks(vm: PlacedVm, plan: RecoveryPlan): ComputeNode 
   return {
     ...vm,
     spec: { ...spec, root: { storage: 'NodeLocal' } },
-    status: { ...status, placement: { ...placement, diskId: undefined, claimName: undefined } },
+    status: {
+      ...status,
+      rootStorage: 'NodeLocal',
+      placement: { ...placement, diskId: undefined, claimName: undefined },
+    },
   };
 }
 

@@ -124,6 +124,51 @@ test.each(['readinessProbe', 'livenessProbe'])('a VM in Attached mode cannot get
 });
 
 const CLAIM = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };
+const PLACEMENT = {
+  cluster: 'local',
+  clusterUid: 'c',
+  node: 'n',
+  cpuMillis: 1,
+  memoryMiB: 1,
+  instanceId: 'i',
+  state: 'Bound',
+  placedAt: '2026-01-01T00:00:00Z',
+};
+const PLACED_BY_0_9 = { placement: PLACEMENT };
+const PLACED = { placement: PLACEMENT, rootStorage: 'PersistentVolumeClaim', firstNetworkMode: 'Nat' };
+
+test.each([
+  [
+    'drop the defaults of 0.9',
+    PLACED_BY_0_9,
+    { root: { storage: 'NodeLocal' }, network: { mode: 'Bridge', addressing: 'Static' } },
+    { root: null, network: { mode: null } },
+  ],
+  ['write the defaults of 0.9 out', PLACED_BY_0_9, {}, { root: { storage: 'NodeLocal' }, network: { mode: 'Bridge' } }],
+  ['write the values in effect out', PLACED, {}, { root: { storage: CLAIM.storage }, network: { mode: 'Nat' } }],
+  [
+    'drop what a restore has written out',
+    PLACED,
+    { root: { storage: CLAIM.storage }, network: { mode: 'Nat', addressing: 'Static' } },
+    { root: null, network: { mode: null } },
+  ],
+  ['choose the storage before a placement', undefined, {}, { root: { storage: 'NodeLocal' } }],
+  [
+    'choose a class while the claim has no volume',
+    { ...PLACED, placement: { ...PLACEMENT, state: 'Reserved' } },
+    {},
+    { root: { storageClassName: 'fast' } },
+  ],
+])('a manifest may %s', async (_, status, spec, patch) => {
+  expect(await edit(spec, patch, status)).toMatchObject({ status: 200 });
+});
+
+test.each([
+  ['drop the claim of a VM of 0.9', PLACED_BY_0_9, CLAIM, null],
+  ['make a claim node-local', PLACED, {}, 'NodeLocal'],
+])('a manifest may not %s', async (_, status, root, storage) => {
+  expectRejection(await edit({ root }, { root: { storage } }, status), 'spec.root.storage', 'is immutable');
+});
 
 test.each([
   ['storage', {}, CLAIM],
@@ -131,7 +176,7 @@ test.each([
   ['disk', { disk: 'a' }, { disk: null }],
   ['claimName', {}, { claimName: 'a' }],
 ])('root.%s cannot be changed', async (field, root, patch) => {
-  expectRejection(await edit({ root }, { root: patch }), `spec.root.${field}`, 'is immutable');
+  expectRejection(await edit({ root }, { root: patch }, PLACED_BY_0_9), `spec.root.${field}`, 'is immutable');
 });
 
 test.each([{ sizeGiB: 1 }, { sizeGiB: null }, null])('a disk of 2 GiB cannot become %j', async (root) => {
@@ -162,9 +207,9 @@ test.each([
   ['root.storageClassName', { root: { storageClassName: 'slow' } }],
 ])('the old manifest can change %s of a restored VM, but only once that has its data', async (field, patch) => {
   expect(await edit(RESTORED, patch, { bootCount: 1 })).toMatchObject({ status: 200 });
-  expectRejection(await edit(RESTORED, patch, { bootCount: 0 }), `spec.${field}`, 'is immutable');
+  expectRejection(await edit(RESTORED, patch, { ...PLACED, bootCount: 0 }), `spec.${field}`, 'is immutable');
   const imported = { ...RESTORED, image: { containerDisk: 'guest:0' } };
-  expectRejection(await edit(imported, patch, { bootCount: 1 }), `spec.${field}`, 'is immutable');
+  expectRejection(await edit(imported, patch, { ...PLACED, bootCount: 1 }), `spec.${field}`, 'is immutable');
 });
 
 test('a restored VM takes an image beside its backup at any time, but no other identity', async () => {

@@ -74,7 +74,7 @@ function createVm(cluster: Cluster, spec: object) {
   const vm = computeNode(name, {
     deletionPolicy: random.pick([undefined, undefined, 'Retain', 'Delete', 'Delete']),
     diskBus: name === WITHOUT_VIRTIO ? 'SATA' : undefined,
-    network: { mode: random.chance(0.25) ? undefined : 'Nat', model: name === WITHOUT_VIRTIO ? 'E1000' : undefined },
+    network: { mode: random.chance(0.25) ? 'Bridge' : undefined, model: name === WITHOUT_VIRTIO ? 'E1000' : undefined },
     migration: random.pick([undefined, undefined, { onCordon: 'Stay' }, { onCordon: 'LiveOrRestart' }]),
     podLabels: random.chance(0.15) ? { [BEHAVIOR_LABEL]: 'fail-live' } : undefined,
     recoveryPolicy: random.chance(0.1) ? 'Manual' : 'Reattach',

@@ -195,6 +195,7 @@ function createPorts(
   api.fill(types.podDisruptionBudgets, cache.budgets);
   api.fill(types.persistentVolumeClaims, cache.storage.claims);
   api.fill(types.persistentVolumes, cache.storage.volumes);
+  api.fill(types.storageClasses, cache.storage.classes);
   const connection = {
     uid,
     cache,

@@ -27,12 +27,24 @@ const COLLECTION = `/apis/${COMPUTE_API_VERSION}/namespaces/default/${COMPUTE_NO
 const WAIT = { intervalMs: 250, timeoutMs: 600_000 };
 const CONSOLE_CHARACTERS = 4_000;
 
-/** The fields of `spec` replace those of a minimal VM. */
-export const guestManifest = (name: string, spec: object = {}): object => ({
+/** Leaves to Holdfast the two settings that `guestManifest` names. */
+export const NO_SETTINGS = { root: { storage: undefined }, network: { mode: undefined } };
+
+/**
+ * The fields of `spec` replace those of a minimal VM. Unless they say otherwise, its disk is node-local and its guest has the
+ * pod's address, because most tests look at both from outside, and the devstack's volumes are not reused.
+ */
+export const guestManifest = (name: string, spec: object & { root?: object; network?: object } = {}): object => ({
   apiVersion: COMPUTE_API_VERSION,
   kind: COMPUTE_NODE.kind,
   metadata: { name },
-  spec: { image: { containerDisk: VM_IMAGES.guest }, resources: { vcpus: 1, memoryMiB: GUEST_MEMORY_MIB }, ...spec },
+  spec: {
+    image: { containerDisk: VM_IMAGES.guest },
+    resources: { vcpus: 1, memoryMiB: GUEST_MEMORY_MIB },
+    ...spec,
+    root: { storage: 'NodeLocal', ...spec.root },
+    network: { mode: 'Bridge', ...spec.network },
+  },
 });
 
 /** The guest behind a pod or Service address. */
