@@ -157,6 +157,11 @@ export interface NodeAddress {
   address: string;
 }
 
+export interface ResourceQuota extends KubernetesObject {
+  spec?: { hard?: Record<string, string> };
+  status?: { hard?: Record<string, string>; used?: Record<string, string> };
+}
+
 export interface PersistentVolumeClaim extends KubernetesObject {
   spec?: {
     volumeMode?: 'Filesystem' | 'Block';

@@ -47,6 +47,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
+  ResourceQuota,
   Secret,
   WebhookConfiguration,
 } from '../crds/kubernetes.ts';
@@ -93,6 +94,7 @@ export const storageClasses: ResourceType = {
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
 export const secrets: ResourceType<Secret> = core('secrets', 'Secret', true);
 export const configMaps: ResourceType<ConfigMap> = core('configmaps', 'ConfigMap', true);
+export const resourceQuotas: ResourceType<ResourceQuota> = core('resourcequotas', 'ResourceQuota', true);
 export const limitRanges: ResourceType<LimitRange> = core('limitranges', 'LimitRange', true);
 export const controllerRevisions: ResourceType<ControllerRevision> = {
   group: 'apps',

@@ -5,6 +5,7 @@ import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-nod
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { chooseDiskOutcome, keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { fail, withCause } from '../../core/compute-node/migration/advance.ts';
+import { deliverablePower } from '../../core/compute-node/migration/disk-only.ts';
 import { hasNodeDiskToCopy } from '../../core/compute-node/migration/node-disks.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { asReservation, swapWithReservation } from '../../core/compute-node/migration/reattach.ts';
@@ -33,7 +34,7 @@ import { writeStatus } from './status.ts';
 /** A guest that has left needs no shutdown, and its agent has nothing more to record. 0 would be a force delete. */
 const PEER_GRACE_SECONDS = 1;
 
-/** @throws StepError while a drain, or a command that waits for its turn, has no target. */
+/** @throws StepError while a drain, a start, or a command that waits for its turn, has no target. */
 export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: Instance): Promise<void> {
   const { migration } = stored.status;
   if (migration === undefined) return;
@@ -43,7 +44,7 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
   });
   const result = placeTarget(stored, instance, migration, readInput);
   if ('reason' in result) {
-    if (migration.cause === 'Cordon' || result === TOO_MANY_MIGRATIONS) throw new StepError(result);
+    if (migration.cause !== 'Command' || result === TOO_MANY_MIGRATIONS) throw new StepError(result);
     await writeStatus(ports, stored, {
       ...stored.status,
       migration: fail(withCause(migration, result), {}, ports.nowMs()),
@@ -67,7 +68,8 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
 }
 
 function describeTarget(vm: PlacedVm, allocation: Allocation, placedAt: string): Partial<Migration> {
-  const { placement, power } = vm.status;
+  const { placement } = vm.status;
+  const power = deliverablePower(vm);
   // Even without a copy the pod needs a new name, because kubectl drain retries an eviction until that name is gone.
   const instanceId = randomUUID();
   const { adoptedBy = placement.instanceId, owner, state } = placement;

@@ -8,12 +8,14 @@ import { hasFormerDefault } from '../../core/compute-node/disks/deletion-default
 import { indexHolders } from '../../core/compute-node/disks/disk.ts';
 import { deletesData, keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
+import { mayBorrowQuota } from '../../core/compute-node/migration/quota-loan.ts';
 import { FINALIZER, POLICY_CHECKED_ANNOTATION } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import { restoreStateOf, staysOnNode } from '../../core/compute-node/restore/state.ts';
 import { confirmedClusterUid, type Step } from '../../core/compute-node/steps.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import type { Allocation } from '../../crds/compute/allocation.ts';
 import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
@@ -25,6 +27,7 @@ import { adoptTarget, createTarget, dropReservation, relay, releasePeer, reserve
 import type { VmPorts } from './ports.ts';
 import type { VmProvider } from './provider.ts';
 import { stopErasure } from './qemu/erasure.ts';
+import { withQuotaLoans } from './quota-loans.ts';
 import { reserve, reserveChange } from './reserve.ts';
 import { exchangeDisks, releaseEarlierDisks } from './restore/in-place.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
@@ -61,7 +64,9 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     reserveVmChange: withProvider(async (_provider, vm, { change }) => {
       if (change !== undefined && !('reason' in change)) await oneAtATime(() => reserveChange(ports, vm, change));
     }),
-    createVmPod: withProvider((provider, vm, instance) => createPod(ports, provider, vm, instance)),
+    createVmPod: withContext((context) =>
+      createPod(ports, providerFor(context, upcomingPlacement(context.vm)), context.vm, context.instance),
+    ),
     updateVmPod: withProvider((provider, vm, instance) => provider.update(vm, instance)),
     upgradeVmPod: withProvider((provider, _vm, instance) => provider.upgrade(instance)),
     protectVm: withProvider((provider, vm, instance) => provider.protect(vm, instance)),
@@ -69,7 +74,9 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     deleteVmPod: withProvider((provider, vm, instance) => provider.deletePod(vm, instance)),
     releaseVm: withProvider((provider, vm, instance) => release(ports, provider, vm, instance)),
     placeVmTarget: withProvider((_provider, vm, instance) => oneAtATime(() => reserveTarget(ports, vm, instance))),
-    createVmTarget: withProvider((provider, vm, instance) => createTarget(ports, provider, vm, instance)),
+    createVmTarget: withContext((context) =>
+      createTarget(ports, providerFor(context, context.vm.status.migration?.peer), context.vm, context.instance),
+    ),
     relayVmMigration: withProvider(relay),
     adoptVmTarget: withProvider((_provider, vm) => adoptTarget(ports, vm)),
     releaseVmPeer: withProvider((provider, vm, instance) =>
@@ -117,6 +124,15 @@ async function stopErasureOfNamedDisks({ clusters }: VmPorts, vm: Vm): Promise<v
     for (const disk of listNamedDisks(vm, connection.cache.storage))
       if ('node' in disk) await stopErasure(connection.client, disk.diskId);
   }
+}
+
+/** The provider that creates the objects of an allocation. */
+function providerFor({ ports, connection, vm, instance }: StepContext, created: Allocation | undefined): VmProvider {
+  if (created === undefined || !mayBorrowQuota(vm, instance, created)) return connection.provider;
+  const twin = created.isDiskOnly === vm.status.placement.isDiskOnly ? instance.pod : undefined;
+  return connection.providerWith(
+    withQuotaLoans(connection.client, (event) => recordVmEvent(ports, vm, 'Normal', event), twin),
+  );
 }
 
 async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {

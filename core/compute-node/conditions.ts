@@ -76,7 +76,12 @@ function reachable(vm: Vm, observation: VmObservation): Condition | undefined {
 function restartRequired(vm: Vm, instance: Instance): Condition | undefined {
   const required = { type: 'RestartRequired', status: 'True' } as const;
   // The causes that need a new pod come first, because that gets the new qemu too.
-  if (isPlaced(vm) && instance.pod !== undefined && isPodOutdated(vm, instance.pod)) {
+  if (
+    isPlaced(vm) &&
+    instance.pod !== undefined &&
+    !vm.status.placement.isDiskOnly &&
+    isPodOutdated(vm, instance.pod)
+  ) {
     const fields = listChangedFields(vm, vm.status.placement).join(', ') || 'the spec';
     const isOnlyDrive = fields === 'spec.cdrom' && vm.spec.cdrom === undefined;
     const message = isOnlyDrive

@@ -9,6 +9,7 @@ import { usesExistingDisk } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import { ownerNameOf } from './disks/mover.ts';
 import { toFreezePolicy } from './freeze-status.ts';
+import { guestSizeOf } from './migration/disk-only.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
 import type { GuestConfig, VmDefinition } from './protocol.ts';
 import { pendingRootCopy } from './restore/earlier-disks.ts';
@@ -19,7 +20,8 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { spec, status } = vm;
   const { addressing, ports } = spec.network;
   const { numaNode, pinnedCPUs, instanceId } = placement;
-  const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
+  const { vcpus, memoryMiB } = guestSizeOf(placement) ?? spec.resources;
+  const { cpuModel, dataDisks, readinessProbe }: Partial<Machine> = placement.machine ?? {};
   const mode = placement.machine?.networkMode ?? networkModeOf(vm);
   const backup = pendingRootCopy(vm) ?? spec.image?.backup;
   const source = backup === undefined ? spec.image : { backup };

@@ -15,6 +15,7 @@ import { networkModeOf } from './defaults.ts';
 import { explainUnschedulable } from './disks/claim-problems.ts';
 import { withSharing } from './disks/sharing.ts';
 import { emulatedDevicesOf } from './emulated-devices.ts';
+import { isStartHeld } from './migration/disk-only.ts';
 import { ALLOCATION_ANNOTATION } from './names.ts';
 import type { Instance, PlacedVm, StoredVm } from './observation.ts';
 import { hasFirstAllocation, withMachine } from './old-formats.ts';
@@ -57,14 +58,16 @@ const asApplied = (vm: ComputeNode, machine: Machine): MachineSpec => ({
 });
 
 /** The fields of the spec that differ from an allocation. */
-export function listChangedFields(vm: ComputeNode, { machine }: Allocation): string[] {
+export function listChangedFields(vm: ComputeNode, { machine, isDiskOnly }: Allocation): string[] {
   if (machine === undefined) return [];
   const { spec } = vm;
   const networkMode = networkModeOf(vm);
   const wanted = Object.entries(
     describeMachine({ ...spec, ...spec.resources, ...emulatedDevicesOf(spec), networkMode }),
   );
-  const accepted = Object.values(describeMachine({ networkMode, ...asApplied(vm, machine) }));
+  const accepted = Object.values(
+    describeMachine({ networkMode, ...asApplied(vm, machine), ...(isDiskOnly && { memoryMiB: 0 }) }),
+  );
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
@@ -84,16 +87,26 @@ export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>
   listChangedFields(vm, allocation).length === 0;
 
 /** It leaves out `isShared`, which can be recorded after the pod was created. */
-export function allocationAnnotation({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine }: Allocation): string {
+export function allocationAnnotation(allocation: Allocation): string {
+  const { cpuMillis, memoryMiB, numaNode, pinnedCPUs, isDiskOnly, machine } = allocation;
   const dataDisks = machine?.dataDisks?.map((disk) => ({ ...disk, isShared: undefined }));
-  return canonicalJson({ cpuMillis, memoryMiB, numaNode, pinnedCPUs, machine: machine && { ...machine, dataDisks } });
+  return canonicalJson({
+    cpuMillis,
+    memoryMiB,
+    numaNode,
+    pinnedCPUs,
+    isDiskOnly,
+    machine: machine && { ...machine, dataDisks },
+  });
 }
 
 const annotationOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.[ALLOCATION_ANNOTATION];
 
 /** The placement that a new pod gets. */
 export function upcomingPlacement({ status: { placement, nextPlacement } }: PlacedVm): Placement {
-  return nextPlacement === undefined ? placement : { ...placement, ...nextPlacement };
+  if (nextPlacement === undefined) return placement;
+  const { numaNode: _numaNode, isDiskOnly: _isDiskOnly, ...kept } = placement;
+  return { ...kept, ...nextPlacement };
 }
 
 export const isPodOfPlacement = ({ status: { placement } }: StoredVm, pod: Pod): boolean =>
@@ -124,10 +137,12 @@ export function recordChange(vm: PlacedVm, instance: Instance, nowMs: number): C
   const settled = { placement, nextPlacement: undefined, refusedChange: undefined };
   if (isApplied || matchesSpec(vm, placement)) return settled;
   const attempt = { generation: vm.metadata.generation ?? 0, sequence: power.sequence };
-  if (refusedChange?.generation === attempt.generation && refusedChange.sequence === attempt.sequence)
-    return { ...settled, refusedChange };
+  const isRefused = refusedChange?.generation === attempt.generation && refusedChange.sequence === attempt.sequence;
+  // A start has no smaller machine to fall back on, so it keeps trying, unless a drain needs a pod for the disk.
+  const insists = isStartHeld(vm) && !instance.isCordoned;
+  if (isRefused && !insists) return { ...settled, refusedChange };
   if (next === undefined || !matchesSpec(vm, next) || (change !== undefined && 'reason' in change)) return settled;
-  const message = findRefusal(vm, instance, nowMs);
+  const message = insists ? undefined : findRefusal(vm, instance, nowMs);
   return message === undefined
     ? { ...settled, nextPlacement: next }
     : { ...settled, refusedChange: { ...attempt, message } };

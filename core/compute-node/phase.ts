@@ -14,6 +14,7 @@ import { isWarningPhase } from './event-actions.ts';
 import { isGuestFault } from './guest-faults.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
+import { explainHeldStart } from './migration/disk-only.ts';
 import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
@@ -67,6 +68,8 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);
   if (unreachable !== undefined) return { phase: 'Unknown', ...withRecoveryAdvice(vm, observation, unreachable) };
+  const held = observation.kind === 'instance' && isPlaced(vm) ? explainHeldStart(vm, observation) : undefined;
+  if (held !== undefined) return failed(held);
   if (observation.kind === 'instance')
     return (isPlaced(vm) && summarizeHandover(vm, observation)) || summarizeInstance(vm, observation, nowMs);
   return power.state === 'Running' || activeRestore(vm)

@@ -43,6 +43,12 @@ export const allocationSchema = z.object({
   pinnedCPUs: z.array(count).max(255).optional().describe('The host CPU of each vCPU, with `pinCPUs`.'),
   cpuMillis: count.describe('Reserved host CPU in millicores, after overcommit.'),
   memoryMiB: count.describe('Reserved memory in MiB, including the overhead.'),
+  isDiskOnly: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.',
+    ),
   machine: machineSchema.optional().describe('The parts of the spec that need a new pod, as they were accepted.'),
   diskId: name.optional().describe('The directory of the root disk, if that is an existing node-local disk.'),
   claimName: name.optional().describe('The claim of the root disk, if that is an existing claim.'),

@@ -51,7 +51,7 @@ const transitionSchema = z.object({
 
 export const migrationSchema = z.object({
   sequence: count.describe('Increases with each migration.'),
-  cause: z.enum(['Command', 'Cordon']).describe('What asked for the migration.'),
+  cause: z.enum(['Command', 'Cordon', 'Start']).describe('What asked for the migration.'),
   strategy: z.enum(['Live', 'LiveOrRestart', 'Restart']).describe('How a running guest may be moved.'),
   requestedNode: name.optional().describe('The node that the command named.'),
   mode: z.enum(['Live', 'Restart', 'Stopped']).optional().describe('How the VM moves. Known once there is a target.'),

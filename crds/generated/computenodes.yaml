@@ -1445,6 +1445,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -1689,6 +1692,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -1932,6 +1938,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -2125,6 +2134,7 @@ spec:
                       enum:
                         - Command
                         - Cordon
+                        - Start
                       description: What asked for the migration.
                     strategy:
                       type: string
@@ -2306,6 +2316,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -2553,6 +2566,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -3102,6 +3118,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -3415,6 +3434,9 @@ spec:
                               minimum: 0
                               maximum: 2147483647
                               format: int32
+                            isDiskOnly:
+                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                              type: boolean
                             machine:
                               description: The parts of the spec that need a new pod, as they were accepted.
                               type: object

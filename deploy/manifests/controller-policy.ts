@@ -80,6 +80,11 @@ const LIMITS: [resources: readonly string[], expression: string][] = [
     ['services', 'configmaps'],
     `${IS_GIVEN} || object != null && ${keeps('data', 'binaryData')} && ${UNPINS} && ${OWN_METADATA}`,
   ],
+  // A drain raises a limit for a moment. The API server keeps the spec.
+  [
+    ['resourcequotas'],
+    `${keeps('status.?used')} && oldObject.spec.?hard.orValue({}).all(key, key in object.status.?hard.orValue({})) && ${OWN_METADATA}`,
+  ],
   // Kubernetes would fill another type with the token of any ServiceAccount.
   [
     ['secrets'],
@@ -91,7 +96,7 @@ export const ownKeysPolicyObjects = (): KubernetesObject[] =>
   policyObjects('holdfast-own-keys', {
     matchConstraints: {
       resourceRules: [
-        matching('', ['pods'], ['UPDATE']),
+        matching('', ['pods', 'resourcequotas/status'], ['UPDATE']),
         matching('', ['services', 'configmaps'], ['UPDATE', 'DELETE']),
         matching('', ['secrets'], ['CREATE', 'UPDATE']),
         matching('apps', ['statefulsets', 'replicasets'], ['UPDATE']),

@@ -27,6 +27,9 @@ const VM_CLUSTER_RULES: PolicyRule[] = [
   rule('policy', ['poddisruptionbudgets'], [...WATCH, 'create', 'patch', 'delete']),
   // The resources of a VM's pod are fitted to them.
   rule('', ['limitranges'], ['list']),
+  // A move off a cordoned node borrows the room for its second pod.
+  rule('', ['resourcequotas'], ['list']),
+  rule('', ['resourcequotas/status'], ['patch']),
   ...AGENT_ACCOUNT_RULES,
   // The UID of this namespace identifies the cluster.
   { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },

@@ -1,11 +1,12 @@
 /** The leader creates and deletes the ComputeNodes that move kept disks off cordoned nodes. */
 
 import type { DiskObservation, DiskPorts } from '../../activities/compute-node/kept-disks.ts';
+import { withQuotaLoans } from '../../activities/compute-node/quota-loans.ts';
 import type { KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { planMovers, renderMover } from '../../core/compute-node/disks/moves.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Taint } from '../../crds/kubernetes.ts';
-import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import { recordEvent, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { Work } from './planned-loop.ts';
@@ -35,7 +36,11 @@ export function planDiskMoves(ports: DiskPorts, { clusters, movers }: DiskObserv
 
 async function createMover({ client, recorder }: DiskPorts, kept: KeptDisk, taints: Taint[]): Promise<void> {
   try {
-    await ensure(client, computeNodes, renderMover(kept, taints));
+    const mover = renderMover(kept, taints);
+    const lending = withQuotaLoans(client, (event) =>
+      recordEvent(recorder, kept.listed ?? mover, 'Move', { ...event, type: 'Normal' }),
+    );
+    await ensure(lending, computeNodes, mover);
   } catch (error) {
     const message = `A drain of node ${kept.node} waits for disk ${kept.disk.name}, because the ComputeNode that moves it was refused: ${formatErrorLine(error)}`;
     if (kept.listed !== undefined) recordWarning(recorder, kept.listed, 'Move', { reason: 'DiskAtRisk', message });

@@ -45,10 +45,14 @@ export class ClusterConnection {
   constructor(client: KubernetesClient, { served, watched }: ConnectionScope) {
     this.cache = new ClusterCache(served);
     this.client = client;
-    this.provider = new QemuProvider(client, this.cache);
+    this.provider = this.providerWith(client);
     this.backups = new ClusterBackups(client, this.cache);
     this.restic = new ResticPods(client, this.cache);
     this.#running = this.#run(client, watched);
+  }
+
+  providerWith(client: KubernetesClient): VmProvider {
+    return new QemuProvider(client, this.cache);
   }
 
   isFresh(): boolean {

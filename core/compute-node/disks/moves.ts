@@ -6,6 +6,7 @@ import type { Taint } from '../../../crds/kubernetes.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { REMOVAL_TAINTS } from '../../well-known-keys.ts';
+import { DISK_ONLY_SIZE } from '../migration/disk-only.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
 import { MOVER_LABEL, ON_CORDON_ANNOTATION } from '../names.ts';
@@ -82,7 +83,7 @@ export function renderMover({ disk: { name, owner } }: KeptDisk, taints: readonl
     spec: {
       root: { disk: name },
       powerState: 'Stopped',
-      resources: { vcpus: 1, memoryMiB: 64 },
+      resources: DISK_ONLY_SIZE,
       // The only mode that every node and every Pod Security level allows.
       network: { mode: 'User' },
       migration: { onCordon: 'Live' },

@@ -7,8 +7,9 @@ import type { Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { TARGET_DISK_LOST } from '../transfer.ts';
 import { mustLeave } from './cordon.ts';
+import { deliverablePower, needsRoomElsewhere } from './disk-only.ts';
 import { isAlive, reportOf, reportsOf } from './peer.ts';
-import { hasLostDisk, keepsVolumeClaim, msInPhase } from './record.ts';
+import { hasLostDisk, keepsVolumeClaim, msInPhase, POD_REFUSED } from './record.ts';
 
 export interface Clock {
   nowMs: number;
@@ -24,6 +25,7 @@ const REBOOT_FORBIDDEN: Cause = {
   reason: 'PolicyChanged',
   message: 'spec.migration.onCordon no longer allows a reboot',
 };
+const NOT_NEEDED: Cause = { reason: 'NotNeeded', message: 'No start waits for room on another node' };
 const POWER_CHANGED: Cause = { reason: 'PowerChanged', message: 'A start, stop or restart came first' };
 export const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
 /** One side has given up, and the report with the reason has not arrived. */
@@ -31,11 +33,14 @@ export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An age
 
 /** False if the migration was only called off, which says nothing about the next one. */
 export const countsAsFailure = ({ reason }: Pick<Migration, 'reason'>): boolean =>
-  ![DELETED, UNCORDONED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
+  ![DELETED, UNCORDONED, NOT_NEEDED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some(
+    (cause) => cause.reason === reason,
+  );
 
 /** Applies before there is a target too. */
-export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause, mode }: Migration): Cause | undefined {
+export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause, mode, phase }: Migration): Cause | undefined {
   if (isTerminating(vm)) return DELETED;
+  if (cause === 'Start') return phase === 'Pending' && !needsRoomElsewhere(vm, instance) ? NOT_NEEDED : undefined;
   if (cause !== 'Cordon') return undefined;
   if (!mustLeave(vm, instance)) return UNCORDONED;
   return mode === 'Restart' && vm.spec.migration?.onCordon === 'Live' ? REBOOT_FORBIDDEN : undefined;
@@ -58,7 +63,7 @@ export function findAbortCause(vm: PlacedVm, source: Instance, migration: Migrat
   const failure = findReportedFailure(vm, source) ?? findLostPod(source, migration);
   if (failure !== undefined) return failure;
   if (isTerminating(vm)) return DELETED;
-  if (vm.status.power.sequence !== migration.power?.sequence) return POWER_CHANGED;
+  if (deliverablePower(vm).sequence !== migration.power?.sequence) return POWER_CHANGED;
   // Once the source has yielded, the quickest way to a running guest is forward.
   if (reportOf(vm, source)?.state === 'yielded') return undefined;
   if (!isAlive(source.pod)) return lostPod('source');
@@ -98,7 +103,7 @@ export function findSlowStart(
   const prefix = `The pod on node ${migration.targetNode}`;
   const step = keepsVolumeClaim(vm) ? 'createVmPod' : 'createVmTarget';
   if (stepError?.step === step && clock.nowMs - Date.parse(stepError.since ?? '') > REFUSAL_GRACE_MS)
-    return { reason: 'PodRefused', message: `${prefix} cannot be created: ${stepError.message}` };
+    return { reason: POD_REFUSED, message: `${prefix} cannot be created: ${stepError.message}` };
   // Without a copy, the target's time begins once the guest has shut down.
   const waitedMs = keepsVolumeClaim(vm)
     ? clock.nowMs - Date.parse(vm.status.placement.placedAt)

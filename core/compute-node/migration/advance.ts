@@ -22,6 +22,7 @@ import {
   isSymptom,
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
+import { followStart } from './disk-only.ts';
 import { findLiveBlocker, findMigrationBlocker, findObstacle, type Obstacle } from './eligibility.ts';
 import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf, reportsOf } from './peer.ts';
 import {
@@ -48,7 +49,7 @@ const PHASE_OF_SOURCE: Partial<Record<TransferState, MigrationPhase>> = {
 };
 
 export function advanceMigration(stored: PlacedVm, instance: Instance, clock: Clock): Migration | undefined {
-  const current = followCordon(stored, instance, clock.nowMs);
+  const current = followStart(stored, instance, clock.nowMs) ?? followCordon(stored, instance, clock.nowMs);
   if (current === undefined || hasEnded(current)) return current;
   const migration = withBoundPeer(current, instance);
   const vm = { ...stored, status: { ...stored.status, migration } };

@@ -10,7 +10,15 @@ import type { Instance, PlacedVm, Vm } from '../observation.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, holdsNode, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
-import { ABORTED, activeMigration, beginMigration, hasMigrationBegun, MAX_FAILURES, msInPhase } from './record.ts';
+import {
+  ABORTED,
+  activeMigration,
+  beginMigration,
+  hasMigrationBegun,
+  MAX_FAILURES,
+  msInPhase,
+  POD_REFUSED,
+} from './record.ts';
 
 const NODE_CORDONED = 'NodeCordoned';
 /** The reason of `DrainBlocked` for a VM that a drain would move, although the cordon does not. */
@@ -67,7 +75,7 @@ export function explainBlockedDrain(vm: PlacedVm, instance: Instance): Cause | u
   if (!isAtRisk && !mustLeave(vm, instance)) return undefined;
   const { phase, reason, message = '' } = activeMigration(vm) ?? {};
   const waiting = phase === 'Pending' && reason !== undefined ? { reason, message } : explainStuckPeer(vm, instance);
-  const cause = phase === undefined ? findRefusal(vm, instance) : waiting;
+  const cause = (phase === undefined ? findRefusal(vm, instance) : waiting) ?? findRefusedObject(vm);
   if (cause === undefined) return undefined;
   if (awaitsDrain(vm, instance, cause))
     return {
@@ -81,6 +89,14 @@ export function explainBlockedDrain(vm: PlacedVm, instance: Instance): Cause | u
   const advice = instance.isBeingRemoved ? [] : [WAYS_OUT];
   const detail = truncateText(cause.message, MAX_CAUSE_LENGTH).replace(/\.$/, '');
   return { ...cause, message: [subject, detail, disks, ...advice].join('. ') };
+}
+
+/** From the first refusal until the next attempt. */
+function findRefusedObject({ status: { migration, stepError } }: PlacedVm): Cause | undefined {
+  if (stepError?.step === 'createVmTarget' || stepError?.step === 'createVmPod')
+    return { reason: POD_REFUSED, message: stepError.message };
+  const isOfCordon = migration?.cause === 'Cordon' && migration.reason === POD_REFUSED;
+  return isOfCordon ? { reason: POD_REFUSED, message: migration.message ?? '' } : undefined;
 }
 
 const awaitsDrain = (vm: PlacedVm, instance: Instance, { reason }: Cause): boolean =>

@@ -13,6 +13,7 @@ import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observat
 import { usesHostCpu } from '../placement/cpu.ts';
 import { adviseUndo } from '../restore/earlier-disks.ts';
 import { restoreStateOf } from '../restore/state.ts';
+import { deliverablePower } from './disk-only.ts';
 import { hasNodeDisks, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
@@ -92,7 +93,8 @@ export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undef
     return { ...outdated, isLasting: runtime === undefined || !restartsSidecars(instance.kubeletVersion) };
   if (runtime === undefined)
     return { reason: 'NodeAgentNotReady', message: `The node agent on ${source} is not ready` };
-  const { power, phase, activeCopy } = status;
+  const { phase, activeCopy } = status;
+  const power = deliverablePower(vm);
   if (activeCopy !== undefined)
     return {
       reason: 'WaitingForCopy',

@@ -27,8 +27,17 @@ import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { restoreStateOf } from '../restore/state.ts';
 import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';
 import { fail, withCause, withShortMessage } from './advance.ts';
+import { deliverablePower } from './disk-only.ts';
 import { isAlive } from './peer.ts';
-import { enterPhase, isReattaching, isUndecided, msInPhase, RESERVATION_FIELD, reservationOf } from './record.ts';
+import {
+  enterPhase,
+  isReattaching,
+  isUndecided,
+  msInPhase,
+  POD_REFUSED,
+  RESERVATION_FIELD,
+  reservationOf,
+} from './record.ts';
 
 const RESERVATION_LOST: Cause = {
   reason: 'ReservationLost',
@@ -76,8 +85,8 @@ function advanceArrival(vm: PlacedVm, instance: Instance, migration: Migration, 
   return hasArrived ? { ...enterPhase(yielded, 'Accepted', nowMs), failures: undefined } : yielded;
 }
 
-const currentReport = ({ status }: PlacedVm, { pod, agent }: Instance): PowerStatus | undefined =>
-  isAlive(pod) && agent?.sequence === status.power.sequence ? agent : undefined;
+const currentReport = (vm: PlacedVm, { pod, agent }: Instance): PowerStatus | undefined =>
+  isAlive(pod) && agent?.sequence === deliverablePower(vm).sequence ? agent : undefined;
 
 function findReasonToStay(vm: PlacedVm, source: Instance, migration: Migration): Cause | undefined {
   if (isUnaccountedFor(source)) return nodeNotReady(migration.sourceNode);
@@ -137,7 +146,7 @@ const mayHaveRunOnTarget = (migration: Migration | undefined): boolean =>
 export function needsNewTarget(vm: PlacedVm, instance: Instance, migration: Migration | undefined): boolean {
   const cannotReturn = migration?.phase === 'Aborting' && isOnTarget(vm) && !hasWayBack(instance);
   if (!cannotReturn || mayHaveRunOnTarget(migration) || instance.pod?.spec.nodeName !== undefined) return false;
-  const wouldFailAnywhere = migration.reason === 'PodRefused' || findTerminatingVolumeClaim(vm, instance) !== undefined;
+  const wouldFailAnywhere = migration.reason === POD_REFUSED || findTerminatingVolumeClaim(vm, instance) !== undefined;
   // A recovery waits for the migration to end.
   return !wouldFailAnywhere && restoreStateOf(vm).request === 'none';
 }

@@ -8,6 +8,7 @@ import { isOtherKey, TARGET_DISK_LOST, type TransferReport } from '../transfer.t
 export const MIGRATION_IN_DOUBT = 'MigrationInDoubt';
 /** The reason of a migration that a user has aborted. */
 export const ABORTED = 'Aborted';
+export const POD_REFUSED = 'PodRefused';
 
 /** The phases of a migration that succeeds, from the reservation of its target to the last one before the commit. */
 export const TRANSFER_PHASES: readonly MigrationPhase[] = ['Preparing', 'Copying', 'Switching', 'Yielded'];

@@ -5,13 +5,15 @@ import { toPeer } from '../backup/reports.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
+import { deliverablePower } from './disk-only.ts';
 import { isReceiver, isTarget } from './peer.ts';
 import { expectedKey, hasStaleMemory, isLastLiveAttempt, isUndecided } from './record.ts';
 
 type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 
 export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
-  const { migration, power, placement } = vm.status;
+  const { migration, placement } = vm.status;
+  const power = deliverablePower(vm);
   const copy = copyRequest(vm, instance);
   if (copy !== undefined) return { ...toPowerRequest(power), ...copy };
   const { targetInstanceId: id, mode, power: frozen } = migration ?? {};
@@ -25,7 +27,7 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
   const peer = toPeer(instance.peer, id);
   const { isBeingRemoved, drainDeadline } = instance.peer ?? {};
   return {
-    state: isReceiver(instance.pod) ? 'Stopped' : frozen.state,
+    state: isReceiver(instance.pod) || placement.isDiskOnly ? 'Stopped' : frozen.state,
     sequence: frozen.sequence,
     mode: 'Soft',
     gracePeriodSeconds: vm.spec.terminationGracePeriodSeconds,

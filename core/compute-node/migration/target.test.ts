@@ -26,10 +26,12 @@ function moving(from: string, to: string, memoryMiB = 0) {
   return vm;
 }
 
+type Situation = { others?: object[]; failures?: number; cause?: 'Command' | 'Cordon'; more?: object[] };
+
 function choose(
   strategy: string,
   target: object,
-  { others = [], failures, ...changes }: Changes & { others?: object[]; failures?: number } = {},
+  { others = [], failures, cause = 'Command', more = [], ...changes }: Changes & Situation = {},
 ) {
   const machine = {
     vcpus: 1,
@@ -51,7 +53,7 @@ function choose(
     labels: {},
     isReachable: true,
     weight: 50,
-    nodes: [node('n'), node('n2', target)],
+    nodes: [node('n'), node('n2', target), ...more],
     storage: {
       isKnownIn: () => true,
       hasDefaultClass: () => false,
@@ -61,7 +63,7 @@ function choose(
     },
   };
   const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' };
-  const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n', failures });
+  const migration = migrationRecord({ strategy: strategy as never, sourceNode: 'n', failures, cause });
   const result = placeTarget(
     vm,
     instance,
@@ -69,7 +71,7 @@ function choose(
     (attempt) => ({ vm: attempt.vm, migration: attempt.constraints, others, policy, clusters: [cluster] }) as never,
   );
   if ('reason' in result) return `${result.reason}: ${result.message}`;
-  return `${result.attempt.mode} to ${result.allocation.node} with ${result.allocation.machine?.memoryMiB} MiB`;
+  return `${result.attempt.mode} to ${result.allocation.node} with ${result.allocation.isDiskOnly ? 'only its disk' : `${result.allocation.machine?.memoryMiB} MiB`}`;
 }
 
 const OTHER_CPU = { cpuFingerprint: 'b' };
@@ -77,6 +79,9 @@ const NAMED_ON_INTEL = { spec: { cpuModel: 'Westmere' }, runtime: { cpuVendor: '
 const SKYLAKE = { cpuSupport: { present: 'avx2', absent: 'avx512vnni', models: { Cascadelake: '1' } } };
 const CASCADE_LAKE = { cpuSupport: { present: 'avx2 avx512vnni', absent: '', models: { Cascadelake: '0' } } };
 const SHARED_DISK = { spec: { dataDisks: [{ name: 'data', claimName: 'data', isShared: true }] } };
+const FULL = { otherPods: { ...NO_PODS, memoryMiB: 350 } };
+const SMALL = { allocatable: { cpuMillis: 4000, memoryMiB: 350, pods: 10 } };
+const DRAINED_OFF = { agent: { state: 'stopped' }, cause: 'Cordon' } as const;
 const resized = (memoryMiB: number) => ({ spec: { resources: { vcpus: 1, memoryMiB } } });
 
 test.for<[string, Parameters<typeof choose>, string | RegExp]>([
@@ -101,6 +106,11 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
   ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
   ['a node, with a shared data disk', ['LiveOrRestart', {}, SHARED_DISK], 'Live to n2'],
   ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],
+  ['a node with room, when stopped', ['Live', {}, DRAINED_OFF], 'Stopped to n2 with 128 MiB'],
+  ['a full node, when stopped', ['Live', FULL, DRAINED_OFF], 'Stopped to n2 with only its disk'],
+  ['a full node or a small one', ['Live', SMALL, { ...DRAINED_OFF, more: [node('n3', FULL)] }], 'Stopped to n3'],
+  ['a full node, by command', ['Live', FULL, { ...DRAINED_OFF, cause: 'Command' }], /insufficient memory/],
+  ['a full node, when running', ['LiveOrRestart', FULL, { cause: 'Cordon' }], /insufficient memory/],
   ['a busy node', ['LiveOrRestart', {}, { others: [moving('x', 'n2'), moving('n2', 'y')] }], 'TooManyMigrations'],
   ['a node, with a pending resize', ['Live', {}, resized(256)], 'Live to n2 with 128 MiB'],
   ['a node, with a pending resize and a reboot', ['Restart', {}, resized(256)], 'Restart to n2 with 256 MiB'],

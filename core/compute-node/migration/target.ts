@@ -28,13 +28,18 @@ export interface MigrationAttempt {
 function listAttempts(
   vm: PlacedVm,
   instance: Instance,
-  { strategy, sourceNode, failures }: Migration,
+  { cause, strategy, sourceNode, failures }: Migration,
 ): MigrationAttempt[] {
   const unchanged = withoutChange(vm);
   const machines = (vm.status.refusedChange ?? failures) === undefined ? [vm, unchanged] : [unchanged, vm];
   const rebooting = (mode: MigrationMode): MigrationAttempt[] =>
     [...new Set(machines)].map((each) => ({ mode, vm: each, constraints: { sourceNode } }));
-  if (instance.agent?.state !== 'running') return rebooting('Stopped');
+  if (instance.agent?.state !== 'running') {
+    if (cause !== 'Cordon') return rebooting('Stopped');
+    const disk: MigrationAttempt = { mode: 'Stopped', vm: unchanged, constraints: { sourceNode, isDiskOnly: true } };
+    // A VM that has only its disk grows after the move, where a quota that refuses it holds up no drain.
+    return vm.status.placement.isDiskOnly ? [disk] : [...rebooting('Stopped'), disk];
+  }
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');
   const { accelerator, cpuVendor, cpuFingerprint, cpuSupport } = instance.runtime ?? {};

@@ -42,6 +42,7 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
   const hasBackup = ({ node }: Fit): boolean => input.migration?.backupNodes?.includes(node) === true;
   const compare = (a: Fit, b: Fit): number =>
     failureIndex(a) - failureIndex(b) ||
+    (a.startRank ?? 0) - (b.startRank ?? 0) ||
     Number(hasBackup(a)) - Number(hasBackup(b)) ||
     Number(a.isSplit === true) - Number(b.isSplit === true) ||
     compareLoads(a.load, b.load, policy.tieBreak) ||

@@ -14,6 +14,8 @@ export interface FitInput {
   vm: ComputeNode;
   migration?: MigrationConstraints;
   request: Amount;
+  /** What the VM needs to run. More than `request` if only its disk moves. */
+  wholeRequest: Amount;
   policy: PlacementPolicy;
   reservations: ClusterReservations;
   disks: ResolvedDisks;
@@ -26,29 +28,48 @@ export interface Fit {
   unpinnedCPUs?: number[];
   /** The VM would run across NUMA nodes, although policy `Auto` prefers one. */
   isSplit?: boolean;
+  /** For a disk alone: 0 if the VM could start here now, 1 once other pods have left, and 2 if never. */
+  startRank?: number;
   /** Of the NUMA node, or else of the node, with the VM added. */
   load: Load;
 }
 
 /** Returns at least one fit, or the first check that failed. */
 export function fitNode(input: FitInput, node: NodeInventory): Fit[] | NodeRejection {
-  const { vm, migration, request, reservations, disks } = input;
+  const { vm, migration, reservations, disks } = input;
   if (node.name === migration?.sourceNode) return 'source';
   const unreachable = disks.found.find(({ reaches }) => !reaches(node));
   if (unreachable !== undefined) return unreachable.field.startsWith('spec.root') ? 'rootDisk' : 'dataDisk';
   const rejection = filterNode(vm, node) ?? (migration && filterTarget(migration, node, reservations));
   if (rejection !== undefined) return rejection;
   if (reservations.groupNodes.has(node.name)) return 'antiAffinity';
-  // Overcommit shares CPUs between VMs. The vCPUs of one VM would only wait for each other.
-  if (vm.spec.resources.vcpus > node.numaNodes.reduce((sum, { cpus }) => sum + cpus.length, 0)) return 'cpuCount';
+  if (!migration?.isDiskOnly) return fitGuest(input, node);
+  const fits = fitRequest(input, node);
+  if (typeof fits === 'string') return fits;
+  const whole = { ...input, request: input.wholeRequest };
+  const emptied = { ...node, otherPods: { cpuMillis: 0, memoryMiB: 0, pods: 0 } };
+  const alone = { ...whole, reservations: { ...reservations, byNode: new Map(), boundByNode: new Map() } };
+  const startRank = [fitGuest(whole, node), fitGuest(alone, emptied)].filter((each) => typeof each === 'string').length;
+  return [{ ...fits, startRank }];
+}
+
+function fitRequest({ request, reservations }: FitInput, node: NodeInventory): Fit | NodeRejection {
   const allocations = reservations.byNode.get(node.name) ?? [];
   const used = sumAmounts([node.otherPods, ...allocations, request]);
   if (used.memoryMiB > node.allocatable.memoryMiB) return 'memory';
   if (used.cpuMillis > node.allocatable.cpuMillis) return 'cpu';
   if (node.otherPods.pods + allocations.length >= node.allocatable.pods) return 'pods';
+  return { node: node.name, load: loadOf(used, node.allocatable) };
+}
+
+function fitGuest(input: FitInput, node: NodeInventory): Fit[] | NodeRejection {
+  const { vm } = input;
+  // Overcommit shares CPUs between VMs. The vCPUs of one VM would only wait for each other.
+  if (vm.spec.resources.vcpus > node.numaNodes.reduce((sum, { cpus }) => sum + cpus.length, 0)) return 'cpuCount';
+  const unbound = fitRequest(input, node);
+  if (typeof unbound === 'string') return unbound;
   const { policy } = vm.spec.numa;
   if (policy === 'SingleNode') return fitNumaNodes(input, node);
-  const unbound = { node: node.name, load: loadOf(used, node.allocatable) };
   // With one NUMA node there is nothing to bind, and the node's own load also has its other pods.
   if (policy === 'None' || node.numaNodes.filter(({ cpus }) => cpus.length > 0).length < 2) return [unbound];
   const bound = fitNumaNodes(input, node);

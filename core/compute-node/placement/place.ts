@@ -1,13 +1,14 @@
 /** Chooses the cluster, node and NUMA node of a VM. The result does not depend on the order of any input list. */
 
 import type { Allocation } from '../../../crds/compute/allocation.ts';
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { toMachineCdrom } from '../cdrom.ts';
 import { chooseRootStorage, networkModeOf } from '../defaults.ts';
 import { DISK_REJECTIONS, type FindHolder, indexHolders } from '../disks/disk.ts';
 import { resolveDisks } from '../disks/resolve.ts';
 import { emulatedDevicesOf } from '../emulated-devices.ts';
+import { DISK_ONLY_SIZE } from '../migration/disk-only.ts';
 import { podMemoryMiB } from '../overhead.ts';
 import { type ClusterFit, compareNames, fitCluster } from './cluster-fit.ts';
 import { CLUSTER_REJECTIONS, type ClusterRejection, filterCluster, filterForBackup } from './filters.ts';
@@ -29,7 +30,7 @@ type RejectedCluster = ClusterRejection & { cluster: string };
 
 export function place(input: PlacementInput): PlacementResult {
   const { vm } = input;
-  const request = requestOf(input);
+  const request = requestOf(input, input.migration?.isDiskOnly ? DISK_ONLY_SIZE : vm.spec.resources);
   const prepare = prepareFit(input, request);
   const fits: ClusterFit[] = [];
   const rejected: RejectedCluster[] = [];
@@ -49,7 +50,7 @@ export function place(input: PlacementInput): PlacementResult {
   if (selected !== undefined) {
     const { cluster, disks } = selected;
     const rootStorage = chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass());
-    return { candidates, allocation: toAllocation(vm, selected, request), diskOwner: disks.owner, rootStorage };
+    return { candidates, allocation: toAllocation(input, selected, request), diskOwner: disks.owner, rootStorage };
   }
   const diskReason = DISK_REJECTIONS.find((reason) => reason === rejected[0]?.reason);
   const hasMatch = rejected.some(({ reason }) => reason === 'NoCapacity' || reason === 'NoNodes');
@@ -64,6 +65,7 @@ function prepareFit(
 ): (cluster: ClusterInventory) => FitInput | ClusterRejection {
   const { vm, policy, others, migration } = input;
   const reservationsIn = indexReservations(input);
+  const wholeRequest = requestOf(input, vm.spec.resources);
   // Most VMs name no disk, and do not pay for the index.
   let holders: FindHolder | undefined;
   const findHolder: FindHolder = (clusterUid, disk) => {
@@ -78,7 +80,7 @@ function prepareFit(
     if ('reason' in disks) return disks;
     if (vm.status?.placement === undefined && !chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass()))
       return { reason: 'ClaimsUnknown', message: CLASSES_UNKNOWN };
-    return { vm, policy, migration, request, disks, reservations: reservationsIn(cluster.uid) };
+    return { vm, policy, migration, request, wholeRequest, disks, reservations: reservationsIn(cluster.uid) };
   };
 }
 
@@ -99,11 +101,11 @@ export function stillFits(input: PlacementInput, allocation: Allocation): boolea
 }
 
 /** CPU is rounded down, so that three vCPUs fit on one CPU at an overcommit of 3. */
-function requestOf({ vm: { spec }, policy }: PlacementInput): Amount {
+function requestOf({ vm: { spec }, policy }: PlacementInput, size: ComputeNodeSpec['resources']): Amount {
   const overcommitMillis = spec.numa.pinCPUs ? 1000 : Math.round(policy.cpuOvercommit * 1000);
   return {
-    cpuMillis: Math.max(1, Math.floor((spec.resources.vcpus * 1_000_000) / overcommitMillis)),
-    memoryMiB: podMemoryMiB(spec.resources),
+    cpuMillis: Math.max(1, Math.floor((size.vcpus * 1_000_000) / overcommitMillis)),
+    memoryMiB: podMemoryMiB(size),
   };
 }
 
@@ -117,7 +119,11 @@ function clustersToConsider({ vm, clusters, restoreTo }: PlacementInput): Cluste
   return sameName === undefined ? aliases : [sameName];
 }
 
-function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, request: Amount): Allocation {
+function toAllocation(
+  { vm, migration }: PlacementInput,
+  { cluster, best, disks }: ClusterFit,
+  request: Amount,
+): Allocation {
   const { resources, cpuModel, readinessProbe } = vm.spec;
   const dataDisks = disks.dataDisks.length > 0 ? disks.dataDisks : undefined;
   const cdrom = toMachineCdrom(vm.spec.cdrom);
@@ -130,6 +136,7 @@ function toAllocation(vm: ComputeNode, { cluster, best, disks }: ClusterFit, req
     ...(best.numaNode !== undefined && { numaNode: best.numaNode }),
     ...(pinnedCPUs !== undefined && { pinnedCPUs }),
     ...request,
+    ...(migration?.isDiskOnly && { isDiskOnly: true }),
     ...disks.root,
     machine: {
       ...resources,

@@ -3,12 +3,12 @@ import type { Container, Node, Pod } from '../../../crds/kubernetes.ts';
 import { canonicalQuantity } from '../../util/quantity.ts';
 import type { Resources } from './types.ts';
 
-type ResourceName = 'cpu' | 'memory';
-type ResourceList = Partial<Record<ResourceName, string | number>>;
+type ListName = 'requests' | 'limits';
+type ResourceList = Partial<Record<string, string | number>>;
 
 /** The resource fields of pod specs, containers and container statuses. */
 interface ResourceFields {
-  resources?: { requests?: ResourceList };
+  resources?: Partial<Record<ListName, ResourceList>>;
   allocatedResources?: ResourceList;
   overhead?: ResourceList;
 }
@@ -23,8 +23,8 @@ export function podRequests(pod: Pod): Resources {
   const phase = pod.status?.phase;
   if (phase === 'Succeeded' || phase === 'Failed') return { cpuMillis: 0, memoryMiB: 0, pods: 0 };
   return {
-    cpuMillis: Number((podRequest(pod, 'cpu') + MILLI - 1n) / MILLI),
-    memoryMiB: Number((podRequest(pod, 'memory') + MIB - 1n) / MIB),
+    cpuMillis: Number((podTotal(pod, 'requests', 'cpu') + MILLI - 1n) / MILLI),
+    memoryMiB: Number((podTotal(pod, 'requests', 'memory') + MIB - 1n) / MIB),
     pods: 1,
   };
 }
@@ -45,38 +45,39 @@ export const toMiB = (quantity: string | undefined): number => Number(toNanos(qu
 /** Like `toMiB`. */
 export const toBytes = (quantity: string | undefined): number => Number(toNanos(quantity) / ONE);
 
-function podRequest(pod: Pod, name: ResourceName): bigint {
+/** In billionths. */
+export function podTotal(pod: Pod, list: ListName, name: string): bigint {
   const { resources, overhead } = pod.spec as ResourceFields;
-  const podLevel = resources?.requests?.[name];
-  return (podLevel === undefined ? peakRequest(pod, name) : toNanos(podLevel)) + toNanos(overhead?.[name]);
+  const podLevel = resources?.[list]?.[name];
+  return (podLevel === undefined ? peakAmount(pod, list, name) : toNanos(podLevel)) + toNanos(overhead?.[name]);
 }
 
 /** An init container runs alongside the sidecars that precede it, and the main containers alongside all of them. */
-function peakRequest(pod: Pod, name: ResourceName): bigint {
+function peakAmount(pod: Pod, list: ListName, name: string): bigint {
   let running = 0n;
   let initPeak = 0n;
   for (const container of pod.spec.initContainers ?? []) {
-    const request = containerRequest(pod, container, name);
+    const request = containerAmount(pod, container, list, name);
     if (container.restartPolicy === 'Always') running += request;
     else initPeak = max(initPeak, running + request);
   }
-  for (const container of pod.spec.containers) running += containerRequest(pod, container, name);
+  for (const container of pod.spec.containers) running += containerAmount(pod, container, list, name);
   return max(running, initPeak);
 }
 
 /** During an in-place resize, a container holds the larger of its old and new requests. */
-function containerRequest({ status }: Pod, container: Container, name: ResourceName): bigint {
+function containerAmount({ status }: Pod, container: Container, list: ListName, name: string): bigint {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   const actual = statuses.find((each) => each.name === container.name) as ResourceFields | undefined;
   const desired = container as ResourceFields;
-  const lists = [desired.resources?.requests, actual?.resources?.requests, actual?.allocatedResources];
-  return lists.map((list) => toNanos(list?.[name])).reduce(max);
+  const lists = [desired.resources?.[list], actual?.resources?.[list], actual?.allocatedResources];
+  return lists.map((each) => toNanos(each?.[name])).reduce(max);
 }
 
 const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
 /** A missing or invalid quantity is 0. */
-function toNanos(quantity: string | number | undefined): bigint {
+export function toNanos(quantity: string | number | undefined): bigint {
   const [, digits = '0'] = /^(\d+)n$/.exec(String(canonicalQuantity(quantity))) ?? [];
   return BigInt(digits);
 }

@@ -78,6 +78,8 @@ export interface MigrationConstraints {
   sourceNode: string;
   /** For a live migration: what the target must share with the source. */
   sameCpu?: NodeCpu;
+  /** Reserves only what a copy of the disk needs, as near to room for the whole VM as possible. */
+  isDiskOnly?: boolean;
   /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
   /** The nodes whose own storage has a backup of the VM. Others are preferred. */

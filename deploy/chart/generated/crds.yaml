@@ -8291,6 +8291,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -8535,6 +8538,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -8778,6 +8784,9 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    isDiskOnly:
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
@@ -8971,6 +8980,7 @@ spec:
                       enum:
                         - Command
                         - Cordon
+                        - Start
                       description: What asked for the migration.
                     strategy:
                       type: string
@@ -9152,6 +9162,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -9399,6 +9412,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -9948,6 +9964,9 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        isDiskOnly:
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
                           type: object
@@ -10261,6 +10280,9 @@ spec:
                               minimum: 0
                               maximum: 2147483647
                               format: int32
+                            isDiskOnly:
+                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                              type: boolean
                             machine:
                               description: The parts of the spec that need a new pod, as they were accepted.
                               type: object

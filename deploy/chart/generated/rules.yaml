@@ -1002,6 +1002,18 @@ vms:
   - apiGroups:
       - ""
     resources:
+      - resourcequotas
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - resourcequotas/status
+    verbs:
+      - patch
+  - apiGroups:
+      - ""
+    resources:
       - serviceaccounts
     verbs:
       - create

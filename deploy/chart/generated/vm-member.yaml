@@ -77,6 +77,18 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - resourcequotas
+    verbs:
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - resourcequotas/status
+    verbs:
+      - patch
+  - apiGroups:
+      - ""
+    resources:
       - serviceaccounts
     verbs:
       - create
