@@ -88,10 +88,13 @@ function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating
     .filter((member) => candidates.has(member));
 }
 
+/** How many members of the stage may update at once. */
+export const resolveMaxConcurrent = ({ status }: Draft, { spec, members }: StageDraft): number =>
+  resolveIntOrPercent(status.fastRollback ? '100%' : (spec.maxConcurrent ?? 1), members.length, 'up') ?? 1;
+
 export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
   const updating = new Set(listUpdating(draft, stage));
-  const { maxConcurrent = 1 } = stage.spec;
-  const limit = resolveIntOrPercent(draft.status.hurried ? '100%' : maxConcurrent, stage.members.length, 'up') ?? 1;
+  const limit = resolveMaxConcurrent(draft, stage);
   const next = chooseNext(draft, stage, waiting, updating, limit - updating.size);
   draft.status.admitted = [...(draft.status.admitted ?? []), ...next.map(toSlot)];
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);

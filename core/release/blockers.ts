@@ -172,3 +172,9 @@ export function findUnsettledMembers(draft: Draft, stage: StageDraft): Wait | un
     check('UpdatingMembers', 'members that are busy or have yet to report', ({ state }) => state === 'Pending')
   );
 }
+
+export const waitForStatuses = (members: readonly Member[]): Wait => ({
+  reason: 'UpdatingMembers',
+  message: `Waiting for members to report their status: ${listMembers(members)}`,
+  skips: members.map(({ id }) => id),
+});

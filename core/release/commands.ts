@@ -117,8 +117,8 @@ const describeSender = ({ by = 'a command', reason }: CommandInput): string =>
   reason ? `by ${by} (${reason})` : `by ${by}`;
 
 function pause({ draft, input }: Situation): string | undefined {
-  if (draft.status.freeze && !draft.status.hurried) return undefined;
-  delete draft.status.hurried;
+  if (draft.status.freeze && !draft.status.fastRollback) return undefined;
+  delete draft.status.fastRollback;
   draft.status.freeze = { time: timeOf(draft), message: `Paused ${describeSender(input)}` };
   return 'No further member is admitted or confirmed';
 }

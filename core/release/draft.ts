@@ -103,10 +103,10 @@ export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_C
 
 /** In a return from an unfinished version, the stages that never got it have nothing to undo, so they hold no other. */
 export function findCurrentStage({ stages, status }: Draft): StageDraft | undefined {
-  const { rollback, hurried, history, version } = status;
+  const { rollback, fastRollback, history, version } = status;
   const open = inRunOrder(stages, rollback).filter((stage) => stage.status.phase !== 'Passed');
-  const isReturn = rollback && (hurried || findLastCompleted(history)?.version === version);
-  return (isReturn && open.find((stage) => !stage.status.spared)) || open[0];
+  const isReturn = rollback && (fastRollback || findLastCompleted(history)?.version === version);
+  return (isReturn && open.find((stage) => !stage.status.nothingToUndo)) || open[0];
 }
 
 /** `concat` is several times faster than `flatMap`, and each plan joins such lists. */
@@ -227,12 +227,12 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
   const endTime = completionTime ?? abort?.time ?? timeOf(input);
   const ended = version === undefined ? [] : [{ version, outcome, rollback, startTime, endTime } as const];
   const isFirstUnfinished = history.at(-1)?.outcome === 'Completed';
-  const isSpared = ({ phase, updated, updating, spared }: StageStatus): boolean =>
-    !completionTime && phase === 'Pending' && updated + updating === 0 && (isFirstUnfinished || spared === true);
-  const spared = new Set(old.stages?.filter(isSpared).map(({ name }) => name));
+  const hasNothingToUndo = ({ phase, updated, updating, nothingToUndo }: StageStatus): boolean =>
+    !completionTime && phase === 'Pending' && updated + updating === 0 && (isFirstUnfinished || nothingToUndo === true);
+  const untouched = new Set(old.stages?.filter(hasNothingToUndo).map(({ name }) => name));
   const stages = old.stages?.map(({ name, phase, startTime: began, superseded, images }) => ({
     ...newStageStatus(name),
-    spared: spared.has(name) || undefined,
+    nothingToUndo: untouched.has(name) || undefined,
     // A new name for the version must not take a rejected image past the stage that rejected it.
     images: completionTime ? undefined : images,
     // An abort has undone the stage already.

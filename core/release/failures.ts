@@ -128,7 +128,10 @@ export function abortLastFirst(draft: Draft, open: Member[]): StageDraft | undef
       member.remains === 'pods' ||
       (member.remains === 'matches' && waitsForMatches(draft, stage)) ||
       (isOpen && member.state === 'Pending') ||
-      (draft.status.hurried === true && !stage.status.spared && hasVersion(draft, member) && member.gate !== undefined);
+      (draft.status.fastRollback === true &&
+        !stage.status.nothingToUndo &&
+        hasVersion(draft, member) &&
+        member.gate !== undefined);
     if (draft.skipped.has(skipKey('return', stage.spec.name))) return false;
     return stage.members.some(isBusy) || (isOpen && stage.clusters.some(({ state }) => state !== 'ready'));
   };

@@ -133,7 +133,7 @@ describe('a rollback', () => {
     expect([release.finish().position, release.status.freeze]).toEqual(['- ReleaseCompleted', expect.anything()]);
   });
 
-  test('that an abort has hurried goes on beside a failed member, and is held by a later pause', () => {
+  test('that an abort has sped up goes on beside a failed member, and is held by a later pause', () => {
     const release = releaseAfter(1).finishAll().commit('1', 'r1').set('b-1', { state: 'Failed' }).settle();
     release.send('abort');
     expect([release.position, release.named('Updating')]).toEqual(['b MembersFailed', ['b-2']]);

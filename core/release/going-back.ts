@@ -1,13 +1,13 @@
 /** Members that return to an earlier template: on their own under the same version, or together in a rollback. */
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { fillSlots } from './admission.ts';
-import { findClusterWait, findOtherVersions } from './blockers.ts';
+import { findClusterWait, findOtherVersions, waitForStatuses } from './blockers.ts';
 import { type Draft, findCurrentStage, hasVersion, membersOf, type Wait } from './draft.ts';
 import { abortLastFirst } from './failures.ts';
 import { hasAwaitedServers } from './matches.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { judgeRollback } from './rollback.ts';
-import { hintAtOtherVersion, listIds, listMembers } from './text.ts';
+import { hintAtOtherVersion, listIds } from './text.ts';
 import type { Member } from './types.ts';
 
 /** Someone has taken the version back from a member, so no other member may get it. */
@@ -66,23 +66,19 @@ export function waitForDirection(draft: Draft): Wait | undefined {
   const unknown = membersOf(stages).filter(({ id }) => records.get(id)?.revision === undefined);
   const connecting = stages.flatMap(({ clusters }) => clusters).filter(({ state }) => state === 'connecting');
   if (unknown.length === 0) return findClusterWait(draft, connecting);
-  const wait = stages.map((stage) => findOtherVersions(draft, stage)).findLast(Boolean) ?? {
-    reason: 'UpdatingMembers',
-    message: `Waiting for members to report their status: ${listMembers(unknown)}`,
-    skips: unknown.map(({ id }) => id),
-  };
+  const wait = stages.map((stage) => findOtherVersions(draft, stage)).findLast(Boolean) ?? waitForStatuses(unknown);
   return { ...wait, detail: `Version ${status.version} may be a rollback, which begins at the last stage` };
 }
 
 /**
- * An abort heads for the last completed version. If the rollback does too, it is not stopped but hurried. Members that
+ * An abort heads for the last completed version. If the rollback does too, it is not stopped but sped up. Members that
  * have yet to get the revert are aborted.
  */
-export function hurryRollback(draft: Draft): void {
+export function speedUpRollback(draft: Draft): void {
   const { status, stages } = draft;
-  if (!(status.hurried || status.abort?.requested)) return;
-  status.hurried = (status.completionTime === undefined && isUndoingUnfinished(draft)) || undefined;
-  if (!status.hurried) return;
+  if (!(status.fastRollback || status.abort?.requested)) return;
+  status.fastRollback = (status.completionTime === undefined && isUndoingUnfinished(draft)) || undefined;
+  if (!status.fastRollback) return;
   delete status.abort;
   const unreverted = membersOf(stages).filter(
     (member) =>

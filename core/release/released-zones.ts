@@ -3,9 +3,8 @@
  * restart still keeps to the stage's windows, `maxConcurrent` and `maxFailed`, and waits while the Release is paused,
  * halted or aborted.
  */
-import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
-import { listUpdating } from './admission.ts';
+import { listUpdating, resolveMaxConcurrent } from './admission.ts';
 import type { Draft, StageDraft, Wait } from './draft.ts';
 import { listRetriable, resolveMaxFailed } from './failures.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
@@ -25,7 +24,7 @@ export function admitReleasedZones(draft: Draft, wait: Wait): Wait {
 }
 
 function admitOrExplain(draft: Draft, stage: StageDraft, waiting: Member[], wait: Wait): string | undefined {
-  const { name, windows, maxConcurrent = 1 } = stage.spec;
+  const { name, windows } = stage.spec;
   if (draft.status.abort) return 'another version';
   if (draft.status.freeze) return 'resume';
   if (PHASE_BY_REASON[wait.reason] === 'Halted') return 'the end of the halt';
@@ -33,8 +32,8 @@ function admitOrExplain(draft: Draft, stage: StageDraft, waiting: Member[], wait
   if (failed.length > resolveMaxFailed(stage)) return `the recovery of ${listIds(failed.map(({ id }) => id))}`;
   const window = windows && findWindow(windows, draft.nowMs);
   if (window?.isOpen === false) return `the window of stage ${name} at ${formatRfc3339(window.opensAtMs)}`;
-  const limit = resolveIntOrPercent(maxConcurrent, stage.members.length, 'up') ?? 1;
-  for (const member of waiting.slice(0, Math.max(0, limit - listUpdating(draft, stage).length)))
+  const free = resolveMaxConcurrent(draft, stage) - listUpdating(draft, stage).length;
+  for (const member of waiting.slice(0, Math.max(0, free)))
     draft.orders.push({ member, verb: 'admit', notAfterMs: window?.closesAtMs, isLate: true });
   return undefined;
 }

@@ -3,7 +3,13 @@ import { toStep } from '../rollout/steps-hash.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { admitMembers, fillSlots, listAdmissible, waitForUpdates } from './admission.ts';
 import { pauseOf } from './bare-fields.ts';
-import { findClusterWait, findInvalidSpec, findSetupMistake, findUnsettledMembers } from './blockers.ts';
+import {
+  findClusterWait,
+  findInvalidSpec,
+  findSetupMistake,
+  findUnsettledMembers,
+  waitForStatuses,
+} from './blockers.ts';
 import { describeCompletion } from './completion.ts';
 import {
   announce,
@@ -18,7 +24,7 @@ import {
 } from './draft.ts';
 import { checkEvidence, isUntested, listUntestedImages, waitForEvidence } from './evidence.ts';
 import { abortMembers, findFailure, listFailed, nameMembersWithWorlds, retryMembers, startAbort } from './failures.ts';
-import { findRevertedMembers, hurryRollback, waitForDirection } from './going-back.ts';
+import { findRevertedMembers, speedUpRollback, waitForDirection } from './going-back.ts';
 import { waitForMatches } from './matches.ts';
 import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
@@ -26,7 +32,7 @@ import { commandFor, describeUntested, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 export function advanceRelease(draft: Draft): Wait {
-  hurryRollback(draft);
+  speedUpRollback(draft);
   if (draft.status.abort) return abortMembers(draft);
   const invalid = findInvalidSpec(draft);
   if (invalid !== undefined) return invalid;
@@ -62,7 +68,7 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   const retries = clusterWait === undefined ? retryMembers(draft) : undefined;
   const failures = draft.status.retrying?.length ? [] : open.flatMap((each) => findFailure(draft, each) ?? []);
   const fatal = failures.find((each) => each.stage?.spec.onFailure === 'abort');
-  // An abort would either hurry a rollback that is failing, or bring back the version that it leaves.
+  // An abort would either speed up a rollback that is failing, or bring back the version that it leaves.
   if (fatal !== undefined && !draft.status.rollback) {
     const members = nameMembersWithWorlds(draft);
     if (members)
@@ -78,13 +84,13 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   if (clusterWait?.isUndecided) return clusterWait;
   const halt = failure ?? findFreeze(draft) ?? clusterWait ?? findSetupMistake(draft) ?? waitForDirection(draft);
   // An abort lets all members of the stage return, whatever keeps the stage from passing.
-  if (halt !== undefined && draft.status.hurried) fillSlots(draft, stage, listAdmissible(draft, stage));
+  if (halt !== undefined && draft.status.fastRollback) fillSlots(draft, stage, listAdmissible(draft, stage));
   return halt ?? advancePart(draft, stage);
 }
 
 function findFreeze(draft: Draft): Wait | undefined {
-  const { freeze, hurried } = draft.status;
-  if (hurried) return undefined;
+  const { freeze, fastRollback } = draft.status;
+  if (fastRollback) return undefined;
   return (
     freeze && {
       reason: 'PausedByUser',
@@ -137,8 +143,7 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
     (clusterWait === undefined || clusterWait.isUndecided);
   if (mayChangeNothing) {
     const pending = members.filter(({ state }) => state === 'Pending');
-    const message = `Waiting for members to report their status: ${listMembers(pending)}`;
-    if (pending.length > 0) return { reason: 'UpdatingMembers', message, skips: pending.map(({ id }) => id) };
+    if (pending.length > 0) return waitForStatuses(pending);
     if (clusterWait !== undefined) return clusterWait;
     Object.assign(stage.status, { phase: 'Confirming', unchecked: true });
     return undefined;

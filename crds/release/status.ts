@@ -48,7 +48,7 @@ const stageStatusSchema = z.object({
   superseded: word
     .optional()
     .describe('An earlier version that the stage began and did not pass. Pods may still have it.'),
-  spared: z.boolean().optional().describe('The unfinished versions before this one did not reach the stage.'),
+  nothingToUndo: z.boolean().optional().describe('The unfinished versions before this one did not reach the stage.'),
   startTime: timestamp.optional().describe('Time at which the first member was admitted, or the hook began.'),
   nextWindowTime: timestamp.optional().describe('Time at which the next window opens, while all are closed.'),
   hookRun: objectName.optional().describe("Name of the HookRun of the stage's hook."),
@@ -181,7 +181,7 @@ export const releaseStatusSchema = z.object({
     .boolean()
     .optional()
     .describe('True if this version only returns members to revisions that were released before.'),
-  hurried: z
+  fastRollback: z
     .boolean()
     .optional()
     .describe('True if `abort` has freed this rollback from `maxConcurrent` and from an earlier `pause`.'),

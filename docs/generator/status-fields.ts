@@ -92,7 +92,16 @@ export const STATUS_OPTIONS: Readonly<Record<string, StatusOptions>> = {
   PlayerGuard: { described: { 'status.servers': ['state', 'waiting'] } },
   Release: {
     internal: {
-      status: ['outages', 'retrying', 'resuming', 'hookRuns', 'lastCommand', 'lastCommandTime', 'admitted', 'hurried'],
+      status: [
+        'outages',
+        'retrying',
+        'resuming',
+        'hookRuns',
+        'lastCommand',
+        'lastCommandTime',
+        'admitted',
+        'fastRollback',
+      ],
       'status.abort': ['delivered'],
       'status.stages': ['superseded', 'images', 'untestedImages', 'interrupted'],
       'status.revisions': ['reverted', 'earlier'],

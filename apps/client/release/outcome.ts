@@ -52,7 +52,7 @@ export function describeRollback(status: ReleaseStatus): string | undefined {
   const abort = isAbortFaster(status)
     ? "returns each stage's members at once"
     : "takes the stage's members to the last completed version again";
-  const pace = status.hurried ? `The abort ${abort}` : `A freeze and maxConcurrent apply. An abort ${abort}`;
+  const pace = status.fastRollback ? `The abort ${abort}` : `A freeze and maxConcurrent apply. An abort ${abort}`;
   return `The last stage goes first. Hooks, pauses and windows are skipped. ${pace}`;
 }
 

@@ -14158,7 +14158,7 @@ spec:
                         description: An earlier version that the stage began and did not pass. Pods may still have it.
                         type: string
                         maxLength: 64
-                      spared:
+                      nothingToUndo:
                         description: The unfinished versions before this one did not reach the stage.
                         type: boolean
                       startTime:
@@ -14221,7 +14221,7 @@ spec:
                 rollback:
                   description: True if this version only returns members to revisions that were released before.
                   type: boolean
-                hurried:
+                fastRollback:
                   description: True if `abort` has freed this rollback from `maxConcurrent` and from an earlier `pause`.
                   type: boolean
                 revisions:

@@ -129,12 +129,12 @@ test.for(seeds(300, { atLeast: 30 }))('seed %i passes only through combinations 
   day.commit(day.pick(['1', '3']), 'r1');
   if (day.pick([true, false]) && release.status.history?.at(-1)?.outcome !== 'Completed' && !isFinished)
     release.send('abort');
-  if (release.status.hurried) seen.add('hurried');
+  if (release.status.fastRollback) seen.add('fastRollback');
   day.finish();
   if (release.events.includes('WaitingForMatches')) seen.add('matches');
   expect(new Set(day.servers.flatMap(({ free }) => free))).toEqual(new Set(['r1']));
 });
 
 test('the seeds go back from each stage, also in a hurry, and wait for matches', () => {
-  expect([...seen].sort()).toEqual(['backend', 'cleanup', 'completed', 'fleets', 'hurried', 'matches']);
+  expect([...seen].sort()).toEqual(['backend', 'cleanup', 'completed', 'fastRollback', 'fleets', 'matches']);
 });

@@ -35,7 +35,7 @@ status:
   observedGeneration: 1
   version: "1.42"
   phase: Aborted
-  hurried: true
+  fastRollback: true
   conditions:
     - {
         type: Ready,
@@ -62,7 +62,7 @@ status:
       interrupted: true
       unchecked: false
       superseded: "1.41"
-      spared: true
+      nothingToUndo: true
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
       hookRun: release-shards-test-x7k2p-1
