@@ -26,7 +26,7 @@ import {
   type NewClaim,
   sharesPlaces,
 } from './matches.ts';
-import { awaitsFirstMatch, drawsCanary, shareOf } from './share.ts';
+import { awaitsFirstMatch, countsForShare, drawsCanary, shareOf } from './share.ts';
 import { formatValues } from './values.ts';
 
 /** The request would grow a free server beyond a limit, or the server that it names, so waiting for room would not help. */
@@ -93,6 +93,7 @@ interface Summary extends Pick<Candidate, 'claims' | 'room'> {
   isLoad: boolean;
   isClosed: boolean;
   isCanary: boolean;
+  countsForShare: boolean;
   nodeName: string | undefined;
   /** The UID of its workload. */
   fleet: string | undefined;
@@ -114,6 +115,7 @@ function summarize(pod: Pod): Summary {
     isClosed: isClosed(pod),
     // The leader no longer updates the share of a pod that has ended.
     isCanary: isActive(pod) && shareOf(pod) !== undefined,
+    countsForShare: countsForShare(pod),
     nodeName: pod.spec.nodeName,
     fleet: controllerOf(pod)?.uid,
     fitness: rankFitness(pod),
@@ -254,7 +256,7 @@ function listDrawn({ matches, canaries }: Findings, best: Match, input: PickInpu
   const { fleet, isCanary, fitness } = best.summary;
   const canary = canaries.get(fleet);
   if (canary === undefined || best.isNamed) return [];
-  const isCounted = (summary: Summary): boolean => summary.fleet === fleet && (summary.isLoad || summary.room > 0);
+  const isCounted = (summary: Summary): boolean => summary.fleet === fleet && summary.countsForShare;
   const countPods = (): number => pods.reduce((sum, pod) => sum + Number(isCounted(summarize(pod))), 0);
   // The mark outlasts the first claim for a moment, in which a burst must not all go to the canary.
   const hasMatch = (pod: Pod): boolean => {

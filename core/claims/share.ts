@@ -3,9 +3,10 @@ import { FIRST_MATCH_ANNOTATION, SHARE_ANNOTATION } from '../../crds/api.ts';
 import type { FleetStatus } from '../../crds/fleet.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { IntOrString, Pod } from '../../crds/kubernetes.ts';
-import { revisionOf } from '../pods/predicates.ts';
+import { isActive, revisionOf } from '../pods/predicates.ts';
 import { fnv32 } from '../util/hash.ts';
 import { isPercent } from '../util/int-or-percent.ts';
+import { isClaimed, isFree } from './claim.ts';
 
 export const NO_SHARE = '0%';
 
@@ -28,9 +29,12 @@ export const shareOf = ({ metadata }: Pod): string | undefined => metadata.annot
 export const awaitsFirstMatch = ({ metadata }: Pod): boolean =>
   metadata.annotations?.[FIRST_MATCH_ANNOTATION] === 'true';
 
+/** A share that is a number of pods is relative to the fleet's pods that pass this test. */
+export const countsForShare = (pod: Pod): boolean => isFree(pod) || (isClaimed(pod) && isActive(pod));
+
 /**
  * Whether the claim with this ID belongs to the canary's share. A retry draws the same side on every replica, and an ID that is
- * reused gets a new draw for each canary. `countPods` gives the fleet's free and claimed pods.
+ * reused gets a new draw for each canary. `countPods` applies `countsForShare` to the fleet's pods.
  */
 export function drawsCanary(id: string, canary: Pod, countPods: () => number): boolean {
   const share = shareOf(canary) ?? NO_SHARE;

@@ -4,9 +4,9 @@ import { isClaimed, isClaimedForMatch, isFree, isReserved, isShared } from '../.
 import { hasOpenClaim } from '../../core/claims/end.ts';
 import { hasEarlierJoins, isJoined, listJoinedIds } from '../../core/claims/joins.ts';
 import { listClaimIds, listClaims } from '../../core/claims/matches.ts';
-import { awaitsFirstMatch, drawsCanary, shareOf } from '../../core/claims/share.ts';
+import { awaitsFirstMatch, countsForShare, drawsCanary, shareOf } from '../../core/claims/share.ts';
 import { readTally, TALLY_ANNOTATION, type Tally } from '../../core/claims/tally.ts';
-import { isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import { LEAVING_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
@@ -58,8 +58,7 @@ function listMatchIds(pod: Pod, workload: GameDeployment | undefined): string[] 
 
 /** Claimants store no reason for their choice, so this repeats the draw. */
 function isOverflow(id: string, pod: Pod, listPods: () => readonly Pod[]): boolean {
-  const countPods = (): number =>
-    listPods().filter((each) => isActive(each) && (isFree(each) || isClaimed(each))).length;
+  const countPods = (): number => listPods().filter(countsForShare).length;
   const isStableRoom = (each: Pod): boolean =>
     isFree(each) && shareOf(each) === undefined && each.metadata.labels?.[LEAVING_LABEL] === undefined;
   return shareOf(pod) !== undefined && !drawsCanary(id, pod, countPods) && !listPods().some(isStableRoom);
