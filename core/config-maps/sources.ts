@@ -41,13 +41,13 @@ function findImplicit(workload: Configured): ConfigSource[] {
   if (live.includes('*')) return [];
   const { type, canary } = spec?.updateStrategy ?? {};
   // Under OnDelete, nothing would bring an edit to the mounted files.
-  const hasCanary = type !== 'OnDelete' && (Boolean(canary?.steps?.length) || hasReleaseLabel({ metadata }));
+  const versionsAll = type !== 'OnDelete' && (Boolean(canary?.steps?.length) || hasReleaseLabel({ metadata }));
   // Pods keep their copies when the steps are removed, so only a rollout can still bring them an edit.
   const kept = status?.config?.implicit?.map(({ configMap }) => configMap) ?? [];
-  if (!hasCanary && kept.length === 0) return [];
+  if (!versionsAll && kept.length === 0) return [];
   return listConfigMapNames(spec.template?.spec)
     .filter((name) => NAME.test(name) && name !== 'kube-root-ca.crt' && !live.includes(name))
-    .filter((name) => hasCanary || kept.includes(name))
+    .filter((name) => versionsAll || kept.includes(name))
     .map((name) => spec.config?.find(({ configMap }) => configMap === name) ?? { configMap: name })
     .filter((source) => !(isListed(source) && spec.config?.includes(source)))
     .slice(0, MAX_IMPLICIT_CONFIG_MAPS);

@@ -5,7 +5,7 @@ import { countDesired } from '../kinds.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { findCondition } from '../util/conditions.ts';
-import { hasCanary } from './plan/limits.ts';
+import { hasStepsOrPartition } from './plan/limits.ts';
 import type { PlanInput } from './plan/types.ts';
 
 type Creation = Pick<
@@ -23,7 +23,7 @@ export function isFirstCreation(creation: Creation): boolean {
   const isEdited = updateRevision !== stableRevision;
   if (isEdited && hasReleaseLabel(workload)) return hasNeverServed === true && isStableRejected(workload);
   const hasServed = hasNeverServed !== true || pods.some(isReady);
-  if (isEdited && hasServed && hasCanary(workload)) return false;
+  if (isEdited && hasServed && hasStepsOrPartition(workload)) return false;
   return countDesired(workload) === 0 || pods.every(isTerminal) || (isEdited && !hasServed);
 }
 

@@ -12,7 +12,7 @@ import { oldestLiveRevision } from '../revisions/revisions.ts';
 import { becomesStable, findPass } from '../rollout/passed.ts';
 import { targetsFormerStable } from '../rollout/skip-steps.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
-import { hasCanary } from './plan/limits.ts';
+import { hasStepsOrPartition } from './plan/limits.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { PassedRevision } from './rollout-choice.ts';
 
@@ -85,7 +85,7 @@ export function recoverStable(
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
   const hasPods = countDesired(workload) !== 0 && podRevisions.size > 0;
   // The next pod must not get the template before its canary, or before the stage of its Release.
-  const isGated = hasCanary(workload) || hasReleaseLabel({ metadata });
+  const isGated = hasStepsOrPartition(workload) || hasReleaseLabel({ metadata });
   const isKept = hasPods || isGated || isRolloutStopped(status, updateRevision);
   if (recorded !== undefined && isKept)
     return advanceStable(recorded, recoverPassedRevision(workload), { workload, pods, updateRevision, nowMs });

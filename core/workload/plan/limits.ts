@@ -46,7 +46,7 @@ export const sizesCanary = (split: PodSplit | null): boolean =>
 const hasPartition = (workload: GameWorkload): boolean => resolvePartition(getSpecPartition(workload), 100) > 0;
 
 /** Whether the spec keeps a new template from some pods at first. */
-export const hasCanary = (workload: GameWorkload): boolean =>
+export const hasStepsOrPartition = (workload: GameWorkload): boolean =>
   stepsOf(workload.spec).length > 0 || hasPartition(workload);
 
 /** Returns the spec's partition if it is in effect and above zero. */
