@@ -13,6 +13,7 @@ import { PAUSED_AT_ANNOTATION } from '../well-known-keys.ts';
 import { isFirstCreation } from '../workload/first-creation.ts';
 import { assessPrewarm } from '../workload/plan/prewarm-hold.ts';
 import type { PlanInput } from '../workload/plan/types.ts';
+import { countScaledIn } from '../workload/released-ordinals.ts';
 import { canSkipRollout, chooseRollout, markRevisionStable } from '../workload/rollout-choice.ts';
 import { findWorkloadSkipReason } from '../workload/skip-steps.ts';
 import { newWorkloadState, type WorkloadState } from '../workload/state.ts';
@@ -58,7 +59,7 @@ export function outlineGameRollout(
     workload: { ...workload, status: live?.status } as GameWorkload,
     hasNeverServed: state.hasNeverServed,
   });
-  const observation = { updateRevision, firstCreation, counts: { perRevision } };
+  const observation = { updateRevision, firstCreation, counts: { perRevision, scaledIn: countScaledIn(observed) } };
   const isSkipped = canSkipRollout(state, observation);
   if (isSkipped) markRevisionStable(state, observation);
   const { stableRevision, hasNeverServed } = state;

@@ -149,6 +149,8 @@ export interface Counts {
   held?: number;
   /** Ordinals that were held, and that no rollout has completed with. Absent if there are none. */
   released?: number;
+  /** See `countScaledIn`. Absent if there are none. */
+  scaledIn?: number;
   /** Active pods per revision name, without those in `held`, for which no rollout is due. */
   perRevision: Record<string, number>;
 }

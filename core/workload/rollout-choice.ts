@@ -18,7 +18,7 @@ interface RevisionObservation {
   /** See `advanceStable`. */
   stableRevision?: string;
   firstCreation: boolean;
-  counts: Pick<Counts, 'perRevision' | 'released'>;
+  counts: Pick<Counts, 'perRevision' | 'released' | 'scaledIn'>;
 }
 
 /** True if the update revision becomes the stable revision without a rollout. */
@@ -91,6 +91,13 @@ function findStableForNext(state: WorkloadState, { stableRevision }: RevisionObs
   return passed !== undefined && passed.revision === stableRevision ? passed.revision : state.stableRevision;
 }
 
+/** Whether a pod that is neither held nor scaled in has another revision. */
+export const hasPodsToUpdate = (
+  { perRevision, scaledIn = 0 }: RevisionObservation['counts'],
+  target?: string,
+): boolean =>
+  Object.entries(perRevision).reduce((sum, [revision, pods]) => sum + (revision === target ? 0 : pods), 0) > scaledIn;
+
 /** Returns null if no new rollout is needed. */
 export function chooseRollout(state: WorkloadState, observation: RevisionObservation): RolloutChoice | null {
   const { rollout, invalid } = state;
@@ -102,7 +109,7 @@ export function chooseRollout(state: WorkloadState, observation: RevisionObserva
   // Once its ordinals are held again, an aborted or waiting rollout makes way for one that can complete.
   if (rollout?.isOpen === true && rollout.toRevision === updateRevision && rollout.hasReleased === hasReleased)
     return null;
-  const hasOtherRevisions = Object.keys(observation.counts.perRevision).some((revision) => revision !== stableRevision);
+  const hasOtherRevisions = hasPodsToUpdate(observation.counts, stableRevision);
   if (rolledBack && rollout?.isOpen !== true && !hasOtherRevisions && !hasReleased) return null;
   return { fromRevision: stableRevision, toRevision: updateRevision, rolledBack, ...(hasReleased && { hasReleased }) };
 }

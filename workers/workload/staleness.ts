@@ -5,6 +5,7 @@
  * The work queue is in memory, because storing it would cost a write per request. Reconciling every workload instead would add
  * to every history, and delay those that have work. So whatever affects a decision must show in the plan or the status.
  */
+
 import { setImmediate } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Ports } from '../../activities/ports.ts';
@@ -16,6 +17,7 @@ import { findCondition } from '../../core/util/conditions.ts';
 import { countExcessRevisions } from '../../core/workload/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
+import { hasPodsToUpdate } from '../../core/workload/rollout-choice.ts';
 import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
@@ -100,7 +102,7 @@ function readCachedSnapshot(ports: Ports, { kind, metadata }: GameWorkload): Obs
 /** Pods of another revision mean that they are being rolled back, or that a workflow was terminated while doing so. */
 function hasPodsAtOtherRevisions({ status }: GameWorkload, { counts }: Plan): boolean {
   const expected = status?.release?.gate === 'Updated' ? status.updateRevision : status?.currentRevision;
-  return Object.keys(counts.perRevision).some((revision) => revision !== expected);
+  return hasPodsToUpdate(counts, expected);
 }
 
 /** The status of an open rollout cannot be recomputed without its workflow, so this compares what the stores can tell. */

@@ -3,6 +3,7 @@
 import { heldOrdinalsOf, isHeldPod } from '../../pods/held-ordinals.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import { countBy } from '../../util/count-by.ts';
+import { countScaledIn } from '../released-ordinals.ts';
 import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import { listAwaitedPods } from './hooks/post-update.ts';
 import type { PodView } from './pod-view.ts';
@@ -25,6 +26,7 @@ export function countPods(snapshot: PlanSnapshot): Counts {
       ? []
       : active.filter((view) => !isUpdated(view) && isHeldPod(input.workload, view.pod));
   for (const { revision } of held) perRevision.set(revision, perRevision.get(revision)! - 1);
+  const scaledIn = updated + held.length < replicas ? countScaledIn(input) : 0;
   return {
     replicas,
     ready: replicas - unready.length,
@@ -38,6 +40,7 @@ export function countPods(snapshot: PlanSnapshot): Counts {
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     ...(held.length === 0 ? {} : { held: held.length }),
     ...(snapshot.released.size === 0 ? {} : { released: snapshot.released.size }),
+    ...(scaledIn === 0 ? {} : { scaledIn }),
     perRevision: Object.fromEntries([...perRevision].filter(([, pods]) => pods > 0)),
   };
 }

@@ -96,7 +96,7 @@ export const isRolloutDue = ({ planInput, plan: { counts, resolved } }: StatusIn
   counts.released !== undefined ||
   (hasReleaseLabel(planInput.workload) &&
     resolved.replicas > 0 &&
-    counts.updated + (counts.held ?? 0) < counts.replicas);
+    counts.updated + (counts.held ?? 0) + (counts.scaledIn ?? 0) < counts.replicas);
 
 /** A member that stalled on such a failure would halt the very release that replaces the pod. */
 function isAboutAbandonedUpdate({ reason, pod: name }: Blocker, input: PlanInput<GameWorkload>): boolean {

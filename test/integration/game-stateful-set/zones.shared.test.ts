@@ -3,6 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { toRows } from '../../../apps/client/overview/rows.ts';
+import { readAttention } from '../../../core/outcome/attention.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
@@ -82,6 +84,11 @@ test('a named zone is the canary, and a held one sits out the rollout until it i
     .poll(() => readReady('zone'))
     .toMatchObject({ reason: 'ScaleInHeld', message: expect.stringContaining(wait) });
   expect(await readVersions('zone')).toBe('2 2 1');
+  expect(readAttention((await cluster.get(target)).status.conditions)).toMatchObject({ reason: 'ScaleInHeld' });
+  expect((await toRows([await cluster.get(target)]))[0]?.status).toMatchObject({
+    tone: 'waiting',
+    reason: 'ScaleInHeld',
+  });
 
   // Without a pod, only the hold keeps the revision in a history whose limit is 0.
   await cluster.kubectl('scale', target, '--replicas=0');
@@ -130,6 +137,24 @@ if (IS_FULL)
       await cluster.waitFor('gamestatefulset/born', 'Ready');
       const page = await cluster.holdfast('get', 'gamestatefulset/born');
       expect(page).toMatch(/Held: born-0, born-1 at born-\w+; born-9 without a pod so far/);
+    });
+
+    test('a released zone that is scaled in goes without a rollout', async () => {
+      const target = 'gamestatefulset/gone';
+      for (const version of [1, 2]) {
+        await cluster.apply(zones('gone', version, { heldOrdinals: [2] }));
+        await cluster.holdfast('status', target);
+      }
+      await cluster.kubectl('scale', target, '--replicas=2');
+      await expect.poll(() => readReady('gone')).toMatchObject({ reason: 'ScaleInHeld' });
+      const rollout = cluster.temporal.workflow.getHandle(`gamestatefulset/${cluster.namespace}/gone/rollout`);
+      const { runId } = await rollout.describe();
+      const released = zones('gone', 2, {}, { replicas: 2 });
+      expect(await plan(released)).not.toMatch(/roll(s )?back/i);
+      await cluster.apply(released);
+      await cluster.holdfast('status', target);
+      expect(await readVersions('gone')).toBe('2 2');
+      expect(await rollout.describe()).toMatchObject({ runId });
     });
 
     test('a missed deadline returns a released zone, and the abort outlasts the workflows', async () => {
