@@ -22,6 +22,36 @@ test('mounted files reload through the canary under RollingUpdate, and roll back
   expect(await world.restarts()).toEqual(['0,0', '0,0']);
 });
 
+test('an edit waits while a rollout is aborted, and gets its canary after the revert', async () => {
+  const world = aWorld(cluster, 'waits', { config: undefined, updateStrategy: CANARY }, cluster);
+  const readStatus = async () => (await world.get(world.target)).status;
+  const readImages = async () => (await world.pods()).map(({ spec }) => spec.containers[0]?.image);
+  await world.create();
+  await world.apply('game:2');
+  await world.until('PausedByCanaryPauseStep');
+  await world.holdfast('abort');
+  await expect.poll(readImages).toEqual(['game:1', 'game:1']);
+  const { currentRevision, updateRevision, config } = await readStatus();
+
+  await world.setRules('new');
+  await expect.poll(async () => (await readStatus()).config.implicit[0].hash).not.toBe(config.implicit[0].hash);
+  // Only a reconcile that knows of the edit can create this pod.
+  await world.apply('game:2', { replicas: 3 });
+  await expect.poll(world.rules).toEqual(['old', 'old', 'old']);
+  await expect.poll(readStatus).toMatchObject({ replicas: 3, currentRevision, updateRevision });
+  await world.until('RolloutAborted');
+  expect(await readImages()).toEqual(['game:1', 'game:1', 'game:1']);
+
+  await world.apply('game:1', { replicas: 3 });
+  await world.until('PausedByCanaryPauseStep');
+  expect(await world.rules()).toEqual(['new', 'new', 'old']);
+  expect(await readImages()).toEqual(['game:1', 'game:1', 'game:1']);
+  expect(await readStatus()).toMatchObject({ currentRevision });
+  await world.holdfast('resume');
+  await world.until('AllPodsAvailable');
+  expect(await world.rules()).toEqual(['new', 'new', 'new']);
+});
+
 test('adding and removing steps starts no rollout, and a recreated pod gets its copy', async () => {
   const world = aWorld(cluster, 'steps', { config: undefined }, cluster);
   const before = await world.create();

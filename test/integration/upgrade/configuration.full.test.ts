@@ -1,4 +1,4 @@
-/** What becomes of the pods that 0.6.0 created without the variables of host ports, or left in a broken restart. */
+/** What an upgrade does to pods whose variables or ConfigMaps an earlier release has set up differently. */
 import { expect, onTestFinished, test } from 'vitest';
 import { isReady } from '../../../core/pods/predicates.ts';
 import { API_VERSION } from '../../../crds/api.ts';
@@ -6,7 +6,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { releaseOf } from '../../replay/releases.ts';
 import { dropsDigest, dropsTag } from '../../support/fixtures/image-policies.ts';
 import { startImageWebhook } from '../../support/image-webhook.ts';
-import { aWorld, IN_PLACE, uidsOf } from '../config-maps/world.ts';
+import { aWorld, CANARY, IN_PLACE, uidsOf } from '../config-maps/world.ts';
 import { checkOut, KWOK_STACK, withRelease } from './release.ts';
 
 const labels = { app: 'ports' };
@@ -78,4 +78,51 @@ test('healthy pods of 0.6.0 stay, and stuck ones are replaced', async () =>
     const updated = await listPods();
     expect(uidsOf(updated)).toEqual(uidsOf(pods));
     expect(updated.map(({ spec }) => spec.containers[0]?.image)).toEqual(['game:2', 'game:2']);
+  }));
+
+test('pods of 0.9.0 with a ConfigMap do not restart, and an edit then gets its canary', async () =>
+  withRelease(await checkOut(releaseOf('0.9.0')), KWOK_STACK, async (cluster) => {
+    const unlisted = { config: undefined, updateStrategy: CANARY };
+    const worlds = [
+      aWorld(cluster, 'unlisted', unlisted),
+      aWorld(cluster, 'in-place', { ...unlisted, updateStrategy: { ...IN_PLACE, ...CANARY } }),
+      aWorld(cluster, 'listed', { updateStrategy: { ...IN_PLACE, ...CANARY } }),
+    ];
+    const paused = aWorld(cluster, 'paused', unlisted);
+    const all = [...worlds, paused];
+    await Promise.all(all.map((world) => world.create()));
+    await paused.apply('game:2');
+    await paused.until('PausedByCanaryPauseStep');
+    await expect.poll(async () => (await paused.pods()).filter(isReady)).toHaveLength(2);
+    const read = async (world: typeof paused) => {
+      const { currentRevision, updateRevision } = (await world.get(world.target)).status;
+      const pods = (await world.pods()).map(({ metadata, spec, status }) => [
+        metadata.uid,
+        spec,
+        status?.containerStatuses,
+      ]);
+      return { currentRevision, updateRevision, pods };
+    };
+    const before = await Promise.all(all.map(read));
+
+    await cluster.upgrade([]);
+
+    for (const world of all) {
+      const readStatus = async () => (await world.get(world.target)).status;
+      if (world !== worlds[2]) await expect.poll(readStatus).toHaveProperty('config.implicit.0.hash');
+      // Only the new controller can observe this generation.
+      await world.kubectl('patch', world.target, '--type=merge', '-p={"spec":{"revisionHistoryLimit":7}}');
+      const { generation } = (await world.get(world.target)).metadata;
+      await expect.poll(readStatus).toMatchObject({ observedGeneration: generation });
+      await world.until(world === paused ? 'PausedByCanaryPauseStep' : 'AllPodsAvailable');
+    }
+    expect(await Promise.all(all.map(read))).toEqual(before);
+
+    await paused.holdfast('resume');
+    await Promise.all(worlds.map((world) => world.setRules('new')));
+    for (const world of worlds) {
+      await world.until('PausedByCanaryPauseStep');
+      expect((await world.rules()).filter((rules) => rules === 'new')).toHaveLength(1);
+    }
+    await paused.until('AllPodsAvailable');
   }));
