@@ -84,7 +84,8 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
 
       // Someone else resumes while the click is on its way.
       await page.route('**/api/commands', async (route) => {
-        await cluster.holdfast('resume', 'gamedeployment/stale');
+        const { status } = await cluster.get('gamedeployment/stale');
+        await cluster.holdfast('resume', 'gamedeployment/stale', `--revision=${status.updateRevision}`);
         await untilText(region(page, 'State'), 'Paused Step 1');
         await route.continue();
       });

@@ -1,6 +1,7 @@
 /** Seeded edits, scaling, commands and controller kills, beside the native controller. `SEED` sets the first seed. */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readRecord } from '../../../core/deployment/rollout-record.ts';
+import { APPROVING_VERBS } from '../../../core/rollout/approval.ts';
 import { Random } from '../../model/random.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, rolling } from '../../support/fixtures/deployments.ts';
@@ -46,11 +47,14 @@ describe('seeded sequences in the annotation form', () => {
     );
     await app.isHeld();
     // A command that does not apply is rejected, and there may be no rollout.
-    const send = (command: string) =>
-      cluster.temporal.workflow
+    const send = async (command: string) => {
+      // An edit can replace a canary that waits for approval, and an approval must then name its revision.
+      const revision = APPROVING_VERBS.includes(command) ? readRecord(await app.read())?.to : undefined;
+      await cluster.temporal.workflow
         .getHandle(`deployment/default/${name}/rollout`)
-        .executeUpdate(command, { args: [{}] })
+        .executeUpdate(command, { args: [{ revision }] })
         .catch(() => undefined);
+    };
     const setImage = (image: string) =>
       app.patch({ spec: { template: { spec: { containers: [{ name: 'web', image }] } } } });
     const isSettled = () =>

@@ -1,6 +1,7 @@
 /** What Flux deletes when a commit no longer has it. */
 import { expect } from 'vitest';
 import { toYaml } from '../../../apps/client/yaml.ts';
+import { LIVE_CONFIG_MAPS_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { aConfigMap, aVm } from '../plan/fixture.ts';
 import {
@@ -99,8 +100,10 @@ const aVolume = (name: string) => ({
 });
 
 function testConfigMaps(flux: Flux): void {
+  // Otherwise the pods read copies, which Flux does not prune.
+  const metadata = { annotations: { [LIVE_CONFIG_MAPS_ANNOTATION]: '*' } };
   const usingConfig = (name: string) =>
-    aCanary('GameDeployment', '1', { container: { envFrom: [{ configMapRef: { name } }] } });
+    aCanary('GameDeployment', '1', { metadata, container: { envFrom: [{ configMapRef: { name } }] } });
   /** Whether each pod's ConfigMap exists after an abort. */
   const abortAndCheck = async (app: App): Promise<boolean[]> => {
     await app.waitFor(refOf('GameDeployment'), 'Paused');

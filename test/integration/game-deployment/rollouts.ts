@@ -19,7 +19,8 @@ export const rollouts: WorkloadScenarios = {
     expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
       outcome: 'Superseded',
     });
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    const revision = (await ns.workload('lobby')).status?.updateRevision;
+    await ns.signal(ns.rolloutId('lobby'), 'resume', { revision });
     await ns.untilPods({ 'game:3': 3 });
     expect(await ns.rolloutResult('lobby')).toMatchObject({
       outcome: 'Completed',

@@ -18,6 +18,9 @@ test("another cluster needs the user's context, and a new member is named and ke
     await untilRelease(hub, 'r', reason);
   };
   await ship('1', 'ReleaseCompleted');
+  // Timestamps have whole seconds, so a member of the same second would count as one of version 1.
+  const { completionTime } = (await hub.get('release/r')).status;
+  await expect.poll(() => Date.now()).toBeGreaterThan(Date.parse(completionTime) + 1000);
   await eu.apply(aMember('new', { release: 'r', ring: 'any', version: '2' }));
   await ship('2', 'PausedByStage');
 
