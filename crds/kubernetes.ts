@@ -168,6 +168,7 @@ export interface PersistentVolumeClaim extends KubernetesObject {
     volumeName?: string;
     accessModes?: string[];
     storageClassName?: string;
+    volumeAttributesClassName?: string;
     resources?: { requests?: { storage?: string } };
   };
   status?: {
@@ -187,6 +188,9 @@ export interface NodeSelectorTerm {
 export interface PersistentVolume extends KubernetesObject {
   spec?: {
     nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } };
+    capacity?: { storage?: string };
+    storageClassName?: string;
+    volumeAttributesClassName?: string;
     persistentVolumeReclaimPolicy?: 'Retain' | 'Delete' | 'Recycle';
     claimRef?: { namespace?: string; name?: string; uid?: string };
   };

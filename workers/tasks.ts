@@ -153,7 +153,7 @@ export const TASKS = {
     runsOn: 'leader',
     file: 'compute-node/compute-disks.ts',
     writes:
-      'ComputeDisks and the ComputeNodes that move kept disks; starts the erasure of a deleted ComputeDisk, and deletes its spent pod',
+      'ComputeDisks, the ComputeNodes that move kept disks, and the reclaim policy and new claim of their volumes; starts the erasure of a deleted ComputeDisk, and deletes its spent pod',
   },
   'node-holds': {
     runsOn: 'leader',

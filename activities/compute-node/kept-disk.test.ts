@@ -21,7 +21,10 @@ function migrating(
   });
   const record = vi.fn();
   const client = { get: async () => vm, replaceStatus: vi.fn(async () => vm) };
-  const cache = { describeNode: () => ({ node }), storage: { isKnownIn: () => true, findVolumeClaim: () => claim } };
+  const cache = {
+    describeNode: () => ({ node }),
+    storage: { isKnownIn: () => true, findVolumeClaim: () => claim, findRetainedVolume() {} },
+  };
   const ports = {
     recorder: { record },
     log: { info() {} },

@@ -70,6 +70,7 @@ export function explainAbsence({ clusters }: VmPorts, vm: PlacedVm): string | un
       ? 'the node has been deleted. The disk is back only if the node returns with its files'
       : undefined;
   if (!cache.storage.isKnownIn(disk.namespace)) return undefined;
+  if (cache.storage.findRetainedVolume({ namespace: disk.namespace, name: disk.claimName })) return undefined;
   const claim = cache.storage.findVolumeClaim(disk.namespace, disk.claimName);
   if (claim === undefined) return 'the claim does not exist';
   return claim.isTerminating ? 'the claim is being deleted' : undefined;

@@ -3,7 +3,7 @@
 import { keyOf } from '../../core/compute-node/disks/compute-disks.ts';
 import { type Disk, type DiskRef, diskName, indexHolders, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { findProblem, type KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
-import { isMover } from '../../core/compute-node/disks/mover.ts';
+import { isMover, NO_OWNER, ownerNamespaceOf } from '../../core/compute-node/disks/mover.ts';
 import { recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
@@ -18,10 +18,12 @@ import type { ClusterConnection } from './clusters/connection.ts';
 import type { VmPorts } from './ports.ts';
 
 export interface DiskPorts
-  extends Pick<VmPorts, 'client' | 'log' | 'recorder' | 'nowMs' | 'computeNodes' | 'servedNamespaces'> {
+  extends Pick<
+    VmPorts,
+    'client' | 'log' | 'recorder' | 'nowMs' | 'computeNodes' | 'computeDisks' | 'servedNamespaces'
+  > {
   clusters: Pick<VmPorts['clusters'], 'list'>;
   computeClusters: StoreReader<ComputeCluster>;
-  computeDisks: StoreReader<ComputeDisk>;
   namespaces: StoreReader<KubernetesObject>;
 }
 
@@ -75,7 +77,10 @@ export function observeDisks(ports: DiskPorts): DiskObservation | undefined {
   const isUnobservable = (object: ComputeDisk): boolean => {
     if (!canSeeHolders(ports, object.spec.lastUsedBy?.namespace)) return true;
     const cluster = all.find(({ name }) => name === object.spec.cluster);
-    if (cluster === undefined || isHeld(cluster.connection?.uid ?? '', diskOf(object))) return false;
+    if (cluster === undefined) return false;
+    const [uid, disk] = [cluster.connection?.uid ?? '', diskOf(object)];
+    // A VM lists its disk just before it goes.
+    if (isHeld(uid, disk)) return isTerminating(findHolder(uid, disk)!) && !isMover(findHolder(uid, disk)!);
     return !cluster.connection?.isFresh() || !canObserve(cluster.connection.cache, object);
   };
   return { clusters, movers, isUnobservable };
@@ -131,7 +136,7 @@ function describe(
   const directoryNode = 'node' in disk ? disk.node : undefined;
   const node = 'node' in disk ? disk.node : cache.findNodeOfClaim(disk.namespace, disk.claimName);
   const mover = movers.find(
-    (each) => each.metadata.namespace === disk.owner?.namespace && movedDiskOf(each) === disk.name,
+    (each) => ownerNamespaceOf(each) === (disk.owner ?? NO_OWNER).namespace && movedDiskOf(each) === disk.name,
   );
   const pod = mover ? undefined : cache.storage.listUsersOf(disk).map(keyOf).toSorted()[0];
   return {
@@ -150,7 +155,7 @@ function recallUnreported(cache: ClusterCache, object: ComputeDisk): KeptDisk | 
 }
 
 /** The disks of a node that was removed from its cluster are lost with it. */
-function canObserve(cache: ClusterCache, { spec: { node, state, lastUsedBy } }: ComputeDisk): boolean {
-  if (node === undefined) return cache.storage.claims.in(lastUsedBy?.namespace).isFresh();
+function canObserve(cache: ClusterCache, { metadata, spec: { node, state } }: ComputeDisk): boolean {
+  if (node === undefined) return cache.storage.claims.in(metadata.namespace).isFresh();
   return state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -3,6 +3,7 @@
 import type { PlacementPolicy } from '../../core/compute-node/placement/types.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
+import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
@@ -24,6 +25,7 @@ export interface VmPorts extends CommandHistoryPorts, Pick<RecorderPorts, 'clien
   /** The only namespaces that are served. Undefined for all. */
   servedNamespaces: readonly string[] | undefined;
   computeNodes: StoreReader<ComputeNode>;
+  computeDisks: StoreReader<ComputeDisk>;
   backups: StoreReader<ComputeNodeBackup>;
   repositories: StoreReader<ComputeBackupRepository>;
   schedules: StoreReader<ComputeBackupSchedule>;

@@ -28,9 +28,9 @@ const CACHE_TIMEOUT_MS = 10_000;
 const MAX_JITTER_MS = 100;
 
 /** Returns without a placement if a concurrent one took the space. @throws StepError if nothing fits. */
-export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): Promise<void> {
+export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, keptDisk?: string): Promise<void> {
   let placed = withoutChange(stored);
-  const readInput = (): PlacementInput => ({ ...readPlacementInput(ports, placed), restoreTo });
+  const readInput = (): PlacementInput => ({ ...readPlacementInput(ports, placed), restoreTo, keptDisk });
   const startedAt = performance.now();
   let result = place(readInput());
   // The change may be what lets the VM migrate, such as less memory or the removal of a data disk.
@@ -51,6 +51,10 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   const uuid = vm.spec.uuid ?? result.diskOwner?.uuid ?? vm.status.uuid;
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
+  const { image, period } = result.diskOwner ?? {};
+  const diskOrigin = (result.diskOwner ?? keptDisk) === undefined ? vm.status.diskOrigin : { image, period };
+  // cloud-init gives no keys to a disk that has booted before.
+  const sshKeys = keptDisk === undefined ? vm.status.sshKeys : undefined;
   const migration = withNewTarget(vm, placement.node);
   const decided = vm.status.placement === undefined && {
     rootStorage: result.rootStorage,
@@ -58,10 +62,11 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
     imageSizeGiB: findImageBackup(ports, vm)?.status?.sizeGiB ?? vm.status.imageSizeGiB,
   };
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
-  await writeStatus(ports, vm, { ...vm.status, ...cleared, ...decided, placement, uuid, mac, diskAliases, migration });
+  const ofDisk = { uuid, mac, diskAliases, diskOrigin, sshKeys };
+  await writeStatus(ports, vm, { ...vm.status, ...cleared, ...decided, ...ofDisk, placement, migration });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
-    message: `Placed on node ${placement.node} of cluster ${placement.cluster}`,
+    message: `Placed on node ${placement.node} of cluster ${placement.cluster}${keptDisk ? `, on its kept disk ${keptDisk}` : ''}`,
   });
 }
 
@@ -92,7 +97,7 @@ async function hasEarlierWrites(ports: VmPorts, vm: Vm): Promise<boolean> {
     const version = namespace === own ? versionOf(vm) : await readLatestWrite(ports, namespace);
     return version === 0n || ports.computeNodes.in(namespace).whenReached(version, { timeoutMs: CACHE_TIMEOUT_MS });
   };
-  return (await Promise.all((ports.servedNamespaces ?? [own]).map(hasCaughtUp))).every(Boolean);
+  return (await Promise.all([...new Set([own, ...(ports.servedNamespaces ?? [])])].map(hasCaughtUp))).every(Boolean);
 }
 
 /** 0n if the namespace has no VM, or has lost its Role, so that nothing is placed for it. */

@@ -5,7 +5,7 @@ import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts
 import { listNamedDisks } from '../../core/compute-node/disks/aliases.ts';
 import { findOtherUser } from '../../core/compute-node/disks/conflicts.ts';
 import { hasFormerDefault } from '../../core/compute-node/disks/deletion-default.ts';
-import { indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { indexHolders, pointsAtAnotherVmsDisk, tookDiskBack } from '../../core/compute-node/disks/disk.ts';
 import { deletesData, keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { mayBorrowQuota } from '../../core/compute-node/migration/quota-loan.ts';
@@ -20,6 +20,7 @@ import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { StepError } from '../step-runner.ts';
+import { findDiskToTakeBack, recordKeptDisk } from './earlier-disks.ts';
 import { checkInputs, secretReaderOf } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
 import { findDiskOutcome, reportAbandonedDisks, reportErasedDisk, reportKeptDisk } from './kept-disk.ts';
@@ -59,7 +60,8 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
         await checkInputs(ports, vm);
         await stopErasureOfNamedDisks(ports, vm);
       }
-      await oneAtATime(() => reserve(ports, vm, confirmedClusterUid(vm, observation)));
+      const restoreTo = confirmedClusterUid(vm, observation);
+      await oneAtATime(() => reserve(ports, vm, restoreTo, findDiskToTakeBack(ports, vm)?.name));
     },
     reserveVmChange: withProvider(async (_provider, vm, { change }) => {
       if (change !== undefined && !('reason' in change)) await oneAtATime(() => reserveChange(ports, vm, change));
@@ -93,6 +95,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
       context.vm.status.recovery?.previous ? replaceObjects(context) : releaseEarlierDisks(context),
     ),
     async removeVmFinalizer({ vm }) {
+      if (isPlaced(vm) && !pointsAtAnotherVmsDisk(vm)) await recordKeptDisk(ports, vm);
       if (isPlaced(vm)) reportAbandonedDisks(ports, vm);
       await ports.client.patch(computeNodes, vm.metadata, mergePatch(vm.metadata, setFinalizer(vm, false, FINALIZER)));
     },
@@ -154,6 +157,7 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   const unsaved = findUnsavedBackup(vm, instance);
   const keepDisk = keepsDisk(outcome);
   await provider.destroy(vm, instance, { keepDisk, tidies: outcome === 'Retain' });
+  if (keepDisk && outcome !== 'Taken') await recordKeptDisk(ports, vm);
   // The events come first: once the status is written, a restarted controller no longer knows of the disk.
   let isKept = false;
   if (keepDisk && placement.state === 'Bound') isKept = reportKeptDisk(ports, vm, 'DiskRetained');
@@ -165,5 +169,7 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
         ? `The root disk is kept, because ComputeNodeBackup ${unsaved.metadata.name} has failed. See holdfast get disks`
         : `ComputeNodeBackup ${unsaved.metadata.name} has failed, and the root disk could not be kept`,
     });
-  await writeStatus(ports, vm, status);
+  // The next placement chooses again, and may take another disk or none.
+  const unchosen = { uuid: undefined, mac: undefined, diskAliases: undefined, diskOrigin: undefined };
+  await writeStatus(ports, vm, tookDiskBack(vm) && !isTerminating(vm) ? { ...status, ...unchosen } : status);
 }

@@ -5,9 +5,10 @@ import { toDefinedCdrom } from './cdrom.ts';
 import { networkModeOf } from './defaults.ts';
 import { listAliases } from './disks/aliases.ts';
 import { withGrowth } from './disks/data-disk-size.ts';
-import { usesExistingDisk } from './disks/disk.ts';
+import { hasEarlierDisk, tookDiskBack } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
-import { ownerNameOf } from './disks/mover.ts';
+import { ownerNameOf, ownerNamespaceOf } from './disks/mover.ts';
+import { originOf } from './disks/owner.ts';
 import { toFreezePolicy } from './freeze-status.ts';
 import { guestSizeOf } from './migration/disk-only.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
@@ -27,7 +28,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const source = backup === undefined ? spec.image : { backup };
   const image = status.restore === undefined ? source : undefined;
   const isImported = image !== undefined && backup === undefined;
-  const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined;
+  const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined || tookDiskBack(vm);
   const isStrict = spec.numa.policy === 'SingleNode';
   return {
     name: ownerNameOf(vm),
@@ -41,8 +42,9 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     // qemu cannot resize a disk that it is copying.
     growToGiB: status.activeCopy?.role === 'Source' ? undefined : allowedSizeGiB(vm, instance),
     requireDisk,
-    adoptedBy: usesExistingDisk(vm) ? (placement.adoptedBy ?? instanceId) : undefined,
+    adoptedBy: hasEarlierDisk(vm) ? (placement.adoptedBy ?? instanceId) : undefined,
     diskAliases: listAliases(vm, placement),
+    diskOrigin: originOf(vm),
     guestOS: placement.machine?.guestOS,
     timeZone: spec.timeZone,
     diskBus: placement.machine?.diskBus,
@@ -60,12 +62,15 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   };
 }
 
-export function toGuestConfig({ metadata: { name, namespace = '' }, spec, status }: Vm): GuestConfig {
+export function toGuestConfig(vm: Vm): GuestConfig {
+  const { spec, status } = vm;
+  const { name } = vm.metadata;
   const { hostname = name, availabilityZone, sshKeys = [], metadata = {} } = spec;
   return {
     uuid: status.uuid,
     name,
-    namespace,
+    // The agent stores it with the disk.
+    namespace: ownerNamespaceOf(vm),
     hostname,
     availabilityZone,
     sshKeys: sshKeys.map((key) => key.trim()),

@@ -24,6 +24,8 @@ export function parseDiskOwner(value: unknown): DiskOwner {
     name: read('name', 'the name of a ComputeNode', (text) => NAME.test(text)),
     ...(fields.uuid !== undefined && { uuid: read('uuid', 'a lower case UUID', isUuid) }),
     ...(fields.mac !== undefined && { mac: read('mac', 'a lower case unicast MAC address', (text) => MAC.test(text)) }),
+    ...(fields.image !== undefined && { image: read('image', 'a hash', (text) => NAME.test(text)) }),
+    ...(fields.period !== undefined && { period: read('period', 'an ID', (text) => NAME.test(text)) }),
     ...(fields.aliases !== undefined && { aliases: parseAliases(fields.aliases) }),
   };
 }

@@ -22,6 +22,11 @@ export const PROTECTED_LABEL = `${KEY_PREFIX}protected`;
 export const USED_BY_LABEL = `${KEY_PREFIX}used-by`;
 /** `DiskOwner` as JSON, on a claim that has a root disk. */
 export const DISK_OWNER_ANNOTATION = `${KEY_PREFIX}disk-owner`;
+/** On a ComputeNode without a disk: the kept disk of its name that it is to take, or `new`. */
+export const ROOT_DISK_ANNOTATION = `${KEY_PREFIX}root-disk`;
+/** On the volume of a root disk's claim: `VolumeRecord` as JSON, and the reclaim policy that applies once the disk is erased. */
+export const VOLUME_RECORD_ANNOTATION = `${KEY_PREFIX}disk`;
+export const RECLAIM_POLICY_ANNOTATION = `${KEY_PREFIX}reclaim-policy`;
 /** The ID of a node-local disk, on the pod that erases it because its ComputeDisk was deleted. */
 export const ERASURE_LABEL = `${KEY_PREFIX}expiring-disk`;
 /** On a ComputeDisk, so that its deletion is not missed while Holdfast is down. */
@@ -30,6 +35,8 @@ export const DISK_FINALIZER = `${KEY_PREFIX}erase-disk`;
 export const ON_CORDON_ANNOTATION = `${KEY_PREFIX}on-cordon`;
 /** On a ComputeNode that only moves a kept disk: the name of the VM that used the disk last. */
 export const MOVER_LABEL = `${KEY_PREFIX}moves-disk-of`;
+/** On such a ComputeNode in `SYSTEM_NAMESPACE`: the namespace of that VM. */
+export const MOVER_NAMESPACE_LABEL = `${KEY_PREFIX}moves-disk-of-namespace`;
 /** The pod's own name, on the pods of pod/hold-pods.ts. */
 export const HOLD_LABEL = `${KEY_PREFIX}node-hold`;
 /** On a node's hold pod: when a drain of the node began. */

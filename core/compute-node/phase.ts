@@ -10,6 +10,7 @@ import { summarizeRestore } from './backup/restored-vm.ts';
 import { explainCdBoot } from './cdrom.ts';
 import { explainUnschedulable, findMountProblem } from './disks/claim-problems.ts';
 import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
+import { WAITING_FOR_DISK } from './disks/take-back.ts';
 import { isWarningPhase } from './event-actions.ts';
 import { isGuestFault } from './guest-faults.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
@@ -65,6 +66,8 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
     summarizeRepositoryRestore(vm, observation, nowMs);
   if (restore !== undefined) return restore;
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
+  if (stepError?.reason === WAITING_FOR_DISK)
+    return { phase: 'Pending', reason: stepError.reason, message: stepError.message };
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);
   if (unreachable !== undefined) return { phase: 'Unknown', ...withRecoveryAdvice(vm, observation, unreachable) };

@@ -5,7 +5,7 @@
 
 import type { AttachedDisk } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import type { DiskBus } from '../../crds/compute/disks.ts';
+import type { DiskBus, DiskOrigin } from '../../crds/compute/disks.ts';
 import type { Cdrom, VmImage } from '../../crds/compute/image.ts';
 import type { LivenessProbe } from '../../crds/compute/liveness-probe.ts';
 import type { NetworkMode, NetworkModel } from '../../crds/compute/machine.ts';
@@ -37,6 +37,7 @@ export interface VmDefinition {
   adoptedBy?: string;
   /** For `DiskOwner.aliases`. */
   diskAliases?: string[];
+  diskOrigin?: DiskOrigin;
   /** Absent if the disk decides. */
   firmware?: Firmware;
   /** Absent for Linux. */
@@ -182,7 +183,7 @@ export interface NumaNode {
 }
 
 /** The VM that last used a disk. Its agent stores this with the disk, as `OWNER_FILE`. */
-export interface DiskOwner {
+export interface DiskOwner extends DiskOrigin {
   namespace: string;
   name: string;
   uuid?: string;

@@ -3,6 +3,7 @@ import { MAX_REMOVED_SSH_KEYS } from '../../crds/api.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { SshKeysStatus } from '../../crds/compute/guest-agent.ts';
 import type { Cause } from '../cause.ts';
+import { tookDiskBack } from './disks/disk.ts';
 import { identifyKey, type SshKeysRequest } from './guest-agent.ts';
 import type { Instance, Vm } from './observation.ts';
 import type { PowerStatus } from './protocol.ts';
@@ -36,7 +37,7 @@ export function recordSshKeys(vm: ComputeNode, agent?: PowerStatus): SshKeysStat
   const isNew = status?.placement === undefined && !status?.bootCount;
   const recovery = findRestore(vm) ?? stored?.recovery;
   if (stored === undefined || (isNew && getsKeysFromCloudInit(vm))) {
-    const needsGuestAgent = isNew && current.length > 0 && !getsKeysFromCloudInit(vm);
+    const needsGuestAgent = current.length > 0 && (tookDiskBack(vm) || (isNew && !getsKeysFromCloudInit(vm)));
     return { current, applied: current, revision: needsGuestAgent ? 1 : undefined, recovery };
   }
   // The data can be from before an edit, and only an edit sets `removed`.

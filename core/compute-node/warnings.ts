@@ -96,7 +96,7 @@ function explainRisk(vm: PlacedVm, instance: Instance): Cause | undefined {
   if (claim === undefined) return explainNodeRemoval(vm, instance) ?? explainDisksLeftOnNode(vm, instance);
   return {
     reason: 'ClaimTerminating',
-    message: `PersistentVolumeClaim ${claim.name} is being deleted, and goes when the VM's pod does. To save its data, set persistentVolumeReclaimPolicy: Retain on its PersistentVolume now`,
+    message: `PersistentVolumeClaim ${claim.name} is being deleted, and goes when the VM's pod does. To save its data, make sure now that its PersistentVolume has persistentVolumeReclaimPolicy: Retain`,
   };
 }
 

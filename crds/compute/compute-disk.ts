@@ -48,7 +48,9 @@ const specSchema = z.object({
   cluster: name.describe('Name of the ComputeCluster that has the disk, or `local`.'),
   node: name.optional().describe('The node of a node-local disk.'),
   path: name.optional().describe('The directory of a node-local disk on its node.'),
-  claimName: name.optional().describe("The disk's claim, in the namespace of `lastUsedBy` in that cluster."),
+  claimName: name
+    .optional()
+    .describe("The disk's claim, in that cluster. It is in `holdfast-vm-system` while its namespace is gone."),
 });
 
 export type ComputeDiskSpec = z.infer<typeof specSchema>;

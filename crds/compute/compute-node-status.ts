@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
-import { rootStorageSchema } from './disks.ts';
+import { diskOriginSchema, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
 import { NETWORK_MODES } from './machine.ts';
 import { migrationSchema } from './migration.ts';
@@ -158,6 +158,9 @@ export const computeNodeStatusSchema = z
       .describe(
         'The earlier names that an existing root disk had when this VM took it. They remain valid in `spec.root.disk`.',
       ),
+    diskOrigin: diskOriginSchema
+      .optional()
+      .describe('Set if the VM took an existing root disk: what that had recorded.'),
     activeCopy: activeCopySchema
       .optional()
       .describe('The backup or restore that is under way. Other backups, restores and migrations wait for it.'),

@@ -11,6 +11,12 @@ export type DiskBus = z.infer<typeof diskBusSchema>;
 export const rootStorageSchema = z.enum(['NodeLocal', 'PersistentVolumeClaim']);
 export type RootStorage = z.infer<typeof rootStorageSchema>;
 
+export const diskOriginSchema = z.object({
+  image: z.string().max(63).optional().describe('A hash that identifies its image.'),
+  period: z.string().max(63).optional().describe("The `id` in the `lineage` of the disk's latest backups."),
+});
+export type DiskOrigin = z.infer<typeof diskOriginSchema>;
+
 export const rootSchema = withRules(
   z.object({
     storage: rootStorageSchema

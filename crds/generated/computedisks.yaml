@@ -141,6 +141,6 @@ spec:
                   type: string
                   maxLength: 253
                 claimName:
-                  description: The disk's claim, in the namespace of `lastUsedBy` in that cluster.
+                  description: The disk's claim, in that cluster. It is in `holdfast-vm-system` while its namespace is gone.
                   type: string
                   maxLength: 253

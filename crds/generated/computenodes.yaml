@@ -1061,7 +1061,7 @@ spec:
                     - Manual
                 deletionPolicy:
                   default: Retain
-                  description: What happens to the root disk when the ComputeNode is deleted. `Retain` keeps it until its ComputeDisk is deleted, and `Delete` erases it at once. A disk that the VM did not create is always kept.
+                  description: What happens to the root disk when the ComputeNode is deleted. `Retain` keeps it until its ComputeDisk is deleted, and `Delete` erases it at once. A disk that `root.disk` or `root.claimName` names is always kept.
                   type: string
                   enum:
                     - Delete
@@ -2808,6 +2808,18 @@ spec:
                   items:
                     type: string
                     maxLength: 253
+                diskOrigin:
+                  description: "Set if the VM took an existing root disk: what that had recorded."
+                  type: object
+                  properties:
+                    image:
+                      description: A hash that identifies its image.
+                      type: string
+                      maxLength: 63
+                    period:
+                      description: The `id` in the `lineage` of the disk's latest backups.
+                      type: string
+                      maxLength: 63
                 activeCopy:
                   description: The backup or restore that is under way. Other backups, restores and migrations wait for it.
                   type: object

@@ -30,10 +30,11 @@ const matching = (group: string, resources: readonly string[], operations: strin
 const OWNING_LABELS = JSON.stringify([COPY_LABEL, SERVICE_KIND_LABEL, DEPLOYMENT_LABEL]);
 const IS_OWN_KEY = `key.startsWith("holdfast.dev/") && !(key in ${OWNING_LABELS})`;
 
-const keeps = (...paths: string[]): string => paths.map((path) => `object.?${path} == oldObject.?${path}`).join(' && ');
+export const keeps = (...paths: string[]): string =>
+  paths.map((path) => `object.?${path} == oldObject.?${path}`).join(' && ');
 
 /** The two maps are equal, except for the keys that meet the condition. */
-const differOnlyIn = (path: string, condition: string): string =>
+export const differOnlyIn = (path: string, condition: string): string =>
   `[object, oldObject].all(each, each.?${path}.orValue({}).all(key, ${condition} || object.?${path}[?key] == oldObject.?${path}[?key]))`;
 
 const finalizersOf = (object: string, sign: string): string =>

@@ -30,16 +30,10 @@ const MARKED = {
 const VM = 'variables.vm';
 const NAME = `string(${VM}.metadata.name)`;
 const IS_UNMARKED = `${VM}.metadata.?labels[?"${DELETE_PROTECTION_LABEL}"].orValue("false") == "false"`;
-const IS_ON_CLAIM = `${VM}.?status.?rootStorage.orValue(${VM}.spec.root.?storage.orValue("")) == "PersistentVolumeClaim"`;
-/** The opposite of `hasNoDiskYet`, for a disk that the VM has created. */
-const HAS_OWN_DISK = [
-  `!has(${VM}.spec.root.disk) && !has(${VM}.spec.root.claimName) && ${VM}.?status.?placement.hasValue()`,
-  `(${VM}.status.?bootCount.orValue(0) > 0 || ${VM}.status.?restore.?completedAt.hasValue())`,
-].join(' && ');
+/** The volume of a claim that Holdfast has created for a root disk is retained. */
 const HAS_DATA_IN_CLAIMS = [
-  `(${IS_ON_CLAIM} && ${HAS_OWN_DISK})`,
   `has(${VM}.spec.root.claimName)`,
-  `${VM}.?status.?placement.?claimName.hasValue()`,
+  `!${VM}.?status.?placement.?claimName.orValue("vm-").startsWith("vm-")`,
   `size(${VM}.spec.?dataDisks.orValue([])) > 0`,
 ].join(' || ');
 

@@ -12,6 +12,7 @@ import { agentAccessObjects } from './agents.ts';
 import { object, policyObjects } from './objects.ts';
 import { AGENT_ACCOUNT_RULES, boundRole, type PolicyRule, rule, WATCH } from './rbac.ts';
 import { vmClaimWarningObjects, vmProtectionObjects } from './vm-deletion.ts';
+import { vmVolumePolicyObjects } from './vm-volume-policy.ts';
 
 /** The controller's identity in a member cluster: one that runs VMs but no controller. */
 const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
@@ -20,6 +21,8 @@ const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
 const VM_CLUSTER_RULES: PolicyRule[] = [
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes', 'persistentvolumes'], WATCH),
+  // To keep a root disk through the deletion of its namespace. See vm-volume-policy.ts.
+  rule('', ['persistentvolumes'], ['patch']),
   // To find the default one, and to say why a claim has no volume.
   rule('storage.k8s.io', ['storageclasses'], WATCH),
   rule('', ['secrets'], ['get', 'create', 'delete']),
@@ -59,6 +62,7 @@ export function vmAgentAccessObjects(): KubernetesObject[] {
   );
   return [
     ...agentAccessObjects(),
+    ...vmVolumePolicyObjects(),
     ...vmClaimPolicyObjects(),
     object('v1', 'Namespace', { name: SYSTEM_NAMESPACE, labels }),
     object('scheduling.k8s.io/v1', 'PriorityClass', { name: VM_PRIORITY_CLASS }, VM_PRIORITY),

@@ -2,6 +2,7 @@
 
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
+import { choiceOf } from '../../core/compute-node/disks/take-back.ts';
 import { drainedAtOf } from '../../core/compute-node/migration/node-hold.ts';
 import { isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
@@ -11,6 +12,7 @@ import { BACKUP_LABEL } from '../../core/restic/names.ts';
 import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/restic/protocol.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
+import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -33,7 +35,12 @@ const TOPIC = 'changes';
 export class VmChanges {
   readonly #listeners: Listeners<VmChange>;
 
-  constructor(computeNodes: StoreReader<ComputeNode>, computeClusters: StoreReader<ComputeCluster>, log: Logger) {
+  constructor(
+    computeNodes: StoreReader<ComputeNode>,
+    computeClusters: StoreReader<ComputeCluster>,
+    computeDisks: StoreReader<ComputeDisk>,
+    log: Logger,
+  ) {
     this.#listeners = new Listeners((error) =>
       log.warn({ problem: formatErrorLine(error) }, 'store event handler failed'),
     );
@@ -42,6 +49,8 @@ export class VmChanges {
         kind: change.kind === 'deleted' ? 'deleted' : 'modified',
         vm: change.object.metadata,
       });
+      if (change.kind === 'modified' && choiceOf(change.previous) !== choiceOf(change.object))
+        this.#listeners.emit(TOPIC, { kind: 'inventory' });
       if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
     });
     // A migration that ends frees a turn, and the resources of its other side.
@@ -50,6 +59,8 @@ export class VmChanges {
       ({ status }) => otherSideOf(status?.migration) && isUndecided(status?.migration),
     );
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
+    // A new VM may wait for a kept disk of its name.
+    computeDisks.onChange(() => this.#listeners.emit(TOPIC, { kind: 'inventory' }));
   }
 
   followBackups(backups: StoreReader<ComputeNodeBackup>): void {

@@ -14,7 +14,7 @@ import { describeDisks, keyOf } from '../../core/compute-node/disks/compute-disk
 import { hasDiskFinalizer, isErasureRequested } from '../../core/compute-node/disks/erasure.ts';
 import { describeFullNode, FREE_SPACE } from '../../core/compute-node/disks/full-node.ts';
 import { dateLosses, findNodeWarning } from '../../core/compute-node/disks/node-loss.ts';
-import { DISK_FINALIZER, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import { DISK_FINALIZER } from '../../core/compute-node/names.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
@@ -28,6 +28,7 @@ import { onLeader, type Task } from '../tasks.ts';
 import { watchDiscardedClaims } from './discarded-claims.ts';
 import { type ErasurePorts, planErasures, removeDiskFinalizer } from './disk-erasure.ts';
 import { planDiskMoves } from './disk-moves.ts';
+import { planVolumes } from './disk-volumes.ts';
 import { createErasureStarter } from './erasure-starter.ts';
 import { holdNodes } from './node-holds.ts';
 import { startPlannedLoop, type Work } from './planned-loop.ts';
@@ -37,12 +38,11 @@ const REPEAT_WARNING_MS = 30 * 60_000;
 
 export function setUpComputeDisks(
   { caches, temporalHealth }: FeatureContext,
-  vmPorts: Omit<DiskPorts, 'computeDisks' | 'namespaces'>,
+  vmPorts: Omit<DiskPorts, 'namespaces'>,
 ): { tasks: Task[]; createActivities(temporal: Client): ErasureActivities; hasWork(): boolean } {
   let temporal: Client | undefined;
   const ports = {
     ...vmPorts,
-    computeDisks: caches.watch(computeDisks, { alsoIn: SYSTEM_NAMESPACE }),
     namespaces: caches.watch(namespaces, { trim: trimNamespace }),
     erasures: createErasureStarter(() => (temporalHealth.problem === undefined ? temporal : undefined)),
   };
@@ -85,7 +85,11 @@ export function syncComputeDisks(ports: ErasurePorts): () => void {
     const writes = planWrites({ ...observation, wanted, existing, erasing, isNamespaceDeleted, nowMs });
     return [
       ...writes.map((write): Work => ({ name: keyOf(write.object), run: (signal) => carryOut(ports, write, signal) })),
-      ...observation.clusters.flatMap((each) => [...planErasures(ports, each), ...warnOfFullNodes(ports, each)]),
+      ...observation.clusters.flatMap((each) => [
+        ...planErasures(ports, each),
+        ...planVolumes(ports, each),
+        ...warnOfFullNodes(ports, each),
+      ]),
       ...planDiskMoves(ports, observation),
     ];
   };

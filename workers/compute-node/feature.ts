@@ -9,11 +9,12 @@ import { VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
 import { toVmSources } from '../../activities/compute-node/backup/sources.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmConfig, VmPorts } from '../../activities/compute-node/ports.ts';
+import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { computeClusters, computeNodes, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { computeClusters, computeDisks, computeNodes, type ResourceType } from '../../kubernetes/resource-types.ts';
 import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
 import type { BackupRequests } from '../backups/controller.ts';
 import type { FollowPods } from '../backups/repository/controller.ts';
@@ -56,11 +57,12 @@ export async function setUpComputeNodes(
   const { maxDrainMs, namespaces: servedNamespaces } = context.config;
   const { client, log, recorder, nowMs, metrics } = withRejectedStatusEvents(context.ports);
   await checkInstalled(client, servedNamespaces);
-  const [vms, members] = [
-    caches.watch(computeNodes, { indexes: VM_INDEXES, trim: noteBareSelector }),
+  const [vms, members, keptDisks] = [
+    caches.watch(computeNodes, { indexes: VM_INDEXES, trim: noteBareSelector, alsoIn: SYSTEM_NAMESPACE }),
     caches.watch(computeClusters),
+    caches.watch(computeDisks, { alsoIn: SYSTEM_NAMESPACE }),
   ];
-  const changes = new VmChanges(vms, members, log);
+  const changes = new VmChanges(vms, members, keptDisks, log);
   const { backups, repositories, schedules } = stores;
   changes.followBackups(backups);
   changes.followRepositories(repositories);
@@ -88,6 +90,7 @@ export async function setUpComputeNodes(
     recorder,
     config,
     servedNamespaces,
+    computeDisks: keptDisks,
     ...sources,
     ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };

@@ -1,4 +1,6 @@
 /** Reads the backups of a VM that is being deleted. The cache may lack one that was created just before the deletion. */
+
+import { isSystemMover } from '../../../core/compute-node/disks/mover.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -17,6 +19,8 @@ interface Fence {
 const fencesByCache = new WeakMap<VmPorts['backups'], Map<string | undefined, Fence>>();
 
 export async function readBackupsAtDeletion(ports: VmPorts, vm: ComputeNode): Promise<readonly ComputeNodeBackup[]> {
+  // With a list of namespaces, Holdfast may not read the backups of that one.
+  if (isSystemMover(vm)) return [];
   const { namespace, name, uid } = vm.metadata;
   const fences = fencesByCache.get(ports.backups) ?? new Map<string | undefined, Fence>();
   fencesByCache.set(ports.backups, fences);

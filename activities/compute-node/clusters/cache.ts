@@ -61,11 +61,15 @@ const POD_CLUSTER_INDEXES = {
   cpu: ({ runtime }: CachedPod): string[] => [runtime?.cpuFingerprint ?? []].flat(),
   failedNodeAgent: ({ spec, failedNodeAgent }: CachedPod): string[] =>
     failedNodeAgent === undefined ? [] : [spec.nodeName ?? ''],
+  starting: ({ startingSince }: CachedPod): string[] => (startingSince === undefined ? [] : ['true']),
   // For the scans of all namespaces, which judge each pod within its own.
   hasLabel: ({ metadata: { labels = {} } }: CachedPod): string[] =>
     [INSTANCE_LABEL, REPOSITORY_LABEL].filter((key) => key in labels),
   ...POD_DISK_INDEXES.clusterIndexes,
 };
+
+/** Enough to pull the images and to boot the test guest. */
+const AGENT_START_MS = 300_000;
 
 /** Identifies a placement. Its ID alone would not, because any pod can have that as a label. */
 export const instanceKey = (namespace: string | undefined, instanceId = ''): string => `${namespace}/${instanceId}`;
@@ -87,7 +91,7 @@ export class ClusterCache {
   /** With `namespaces`, the cache shows no pod or claim of a VM in any other, even if its watches cover the cluster. */
   constructor(namespaces?: readonly string[]) {
     const isServed = ({ metadata }: KubernetesObject): boolean =>
-      namespaces?.includes(metadata.namespace ?? '') ?? true;
+      metadata.namespace === SYSTEM_NAMESPACE || (namespaces?.includes(metadata.namespace ?? '') ?? true);
     this.pods = new ObjectStore<CachedPod>({
       trim: (pod) => trimPod(pod, isServed(pod)),
       indexes: POD_INDEXES,
@@ -154,11 +158,13 @@ export class ClusterCache {
 
   /** Undefined unless the claim's volume is local to a node that exists. */
   findNodeOfClaim(namespace: string, claimName: string): string | undefined {
-    const claim = this.storage.findVolumeClaim(namespace, claimName);
-    const [term, ...others] = claim?.nodeTerms ?? [];
-    if (claim === undefined || term === undefined || others.length > 0) return undefined;
+    const retained = this.storage.findRetainedVolume({ namespace, name: claimName })?.volume.spec?.nodeAffinity
+      ?.required;
+    const nodeTerms = this.storage.findVolumeClaim(namespace, claimName)?.nodeTerms ?? retained?.nodeSelectorTerms;
+    const [term, ...others] = nodeTerms ?? [];
+    if (term === undefined || others.length > 0) return undefined;
     const nodes = this.nodes.list().map(({ metadata: { name, labels = {} } }) => ({ name, labels }));
-    return nodes.find((node) => isOneNode(term, node.name) && reachesVolumeClaim(claim, node))?.name;
+    return nodes.find((node) => isOneNode(term, node.name) && reachesVolumeClaim({ nodeTerms }, node))?.name;
   }
 
   #hasUniqueCpu(node: string): boolean {
@@ -174,6 +180,15 @@ export class ClusterCache {
 
   failedAgentOf(node: string): FailedNodeAgent | undefined {
     return this.pods.byClusterIndex('failedNodeAgent', node)[0]?.failedNodeAgent;
+  }
+
+  /** A ready node whose agent is about to send its first report. */
+  findStartingAgent(nowMs: number): string | undefined {
+    return this.pods
+      .byClusterIndex('starting', 'true')
+      .filter(({ startingSince = '' }) => nowMs - Date.parse(startingSince) < AGENT_START_MS)
+      .map(({ spec }) => spec.nodeName ?? '')
+      .find((node) => this.describeNode(node).node === 'Ready' && this.runtimeOf(node) === undefined);
   }
 
   listAgentFailures(): NodeFailure[] {

@@ -25,6 +25,8 @@ export interface CachedPod extends Pod {
   failedNodeAgent?: FailedNodeAgent;
   /** From the last report of a node agent that is not ready. */
   offlineDisks?: LocalDisk[];
+  /** When a node agent was created that has neither reported nor failed. */
+  startingSince?: string;
   mountedDisks?: string[];
 }
 
@@ -41,13 +43,17 @@ export function trimPod(pod: CachedPod, isServed: boolean): CachedPod {
     return { ...pod, requests, mountedDisks };
   const isNodeAgent = isSystem && labels[NODE_AGENT_LABEL] === 'true';
   const runtime = isNodeAgent ? readNodeRuntime(pod) : undefined;
+  const offlineDisks = isNodeAgent && runtime === undefined ? readReportedDisks(pod) : undefined;
+  const failedNodeAgent = isNodeAgent ? readFailedNodeAgent(pod) : undefined;
   return {
     metadata: { name, namespace, uid, resourceVersion },
     spec: { nodeName: pod.spec.nodeName, containers: [] },
     requests,
     mountedDisks,
     runtime,
-    offlineDisks: isNodeAgent && runtime === undefined ? readReportedDisks(pod) : undefined,
-    failedNodeAgent: isNodeAgent ? readFailedNodeAgent(pod) : undefined,
+    offlineDisks,
+    failedNodeAgent,
+    startingSince:
+      isNodeAgent && !(runtime ?? offlineDisks ?? failedNodeAgent) ? pod.metadata.creationTimestamp : undefined,
   };
 }

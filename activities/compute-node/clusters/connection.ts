@@ -78,10 +78,10 @@ export class ClusterConnection {
     watches.add(nodes, this.cache.nodes, { onWatchError });
     watches.add(pods, this.cache.pods, { onWatchError, alsoIn: SYSTEM_NAMESPACE });
     // The cluster is usable without these.
-    watches.add(persistentVolumeClaims, storage.claims);
+    watches.add(persistentVolumeClaims, storage.claims, { alsoIn: SYSTEM_NAMESPACE });
     watches.add(persistentVolumes, storage.volumes);
     watches.add(storageClasses, storage.classes);
-    watches.add(podDisruptionBudgets, budgets, { labelSelector: INSTANCE_LABEL });
+    watches.add(podDisruptionBudgets, budgets, { labelSelector: INSTANCE_LABEL, alsoIn: SYSTEM_NAMESPACE });
     while (!signal.aborted) {
       this.#staleTimer.recordCheck(this.isFresh());
       if (this.isFresh()) {

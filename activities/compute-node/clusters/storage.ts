@@ -4,14 +4,17 @@ import { RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
 import { isDiscarded } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
 import { creatorOf } from '../../../core/compute-node/disks/old-formats.ts';
+import type { RetainedVolume } from '../../../core/compute-node/disks/retained-volume.ts';
 import {
   DISK_OWNER_ANNOTATION,
   ERASURE_LABEL,
   INSTANCE_LABEL,
   KEY_PREFIX,
   NAME_LABEL,
+  RECLAIM_POLICY_ANNOTATION,
   SYSTEM_NAMESPACE,
   USED_BY_LABEL,
+  VOLUME_RECORD_ANNOTATION,
 } from '../../../core/compute-node/names.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
@@ -20,9 +23,10 @@ import type { DiskOwner } from '../../../core/compute-node/protocol.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import type { KubernetesObject, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import type { ObjectRef } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore, type StoreOptions } from '../../../kubernetes/store.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
-import { readVolumeClaimOwner } from '../qemu/reports.ts';
+import { readVolumeClaimOwner, readVolumeRecord } from '../qemu/reports.ts';
 import type { CachedPod } from './cached-pod.ts';
 
 /** The API server accepts both annotations. */
@@ -45,7 +49,7 @@ export const POD_DISK_INDEXES = {
     localDisk: (pod: CachedPod): string[] => localDisksOf(pod).map(({ name }) => name),
     offline: ({ offlineDisks }: CachedPod): string[] => (offlineDisks === undefined ? [] : ['true']),
     diskName: (pod: CachedPod): string[] => [...new Set(reportedDisksOf(pod).flatMap(nameKeys))],
-    diskOwner: (pod: CachedPod): string[] => [...new Set(ownerKeys(localDisksOf(pod)))],
+    diskOwner: (pod: CachedPod): string[] => [...new Set(ownerKeys(reportedDisksOf(pod)))],
   },
 };
 
@@ -56,13 +60,23 @@ const CLAIM_INDEXES: StoreOptions<PersistentVolumeClaim> = {
     diskName: (claim) => namedDisksOf(claim).flatMap(namesOf),
     diskOwner: (claim) => managedDisksOf(claim).flatMap(({ owner }) => owner?.name ?? []),
   },
-  // The label must have the claim's own UID.
-  clusterIndexes: { discarded: (claim) => (isDiscarded(claim) ? ['true'] : []) },
+  clusterIndexes: {
+    // The label must have the claim's own UID.
+    discarded: (claim) => (isDiscarded(claim) ? ['true'] : []),
+    managed: (claim) => (isManaged(claim) ? ['true'] : []),
+  },
+};
+
+const VOLUME_INDEXES: StoreOptions<PersistentVolume> = {
+  clusterIndexes: {
+    retainedFor: (volume) => toRetained(volume).map(() => ownerKey(volume.spec?.claimRef ?? {})),
+    diskOwner: (volume) => toRetained(volume).map(({ owner }) => ownerKey(owner)),
+  },
 };
 
 export class StorageCache implements ClusterStorage {
   readonly claims: ObjectStore<PersistentVolumeClaim>;
-  readonly volumes = new ObjectStore<PersistentVolume>({ trim: trimVolume });
+  readonly volumes = new ObjectStore<PersistentVolume>({ ...VOLUME_INDEXES, trim: trimVolume });
   readonly classes = new ObjectStore<KubernetesObject>();
   readonly #pods: StoreReader<CachedPod>;
 
@@ -112,6 +126,23 @@ export class StorageCache implements ClusterStorage {
     return (volume?.spec?.claimRef?.namespace ?? metadata.namespace) === metadata.namespace ? volume : undefined;
   }
 
+  /** `claim` need not exist any more. */
+  findRetainedVolume(claim: ObjectRef): RetainedVolume | undefined {
+    return this.volumes.byClusterIndex('retainedFor', ownerKey(claim)).flatMap(toRetained)[0];
+  }
+
+  /** The retained volumes whose claim is gone or terminating. */
+  listUnclaimedVolumes(owners: readonly string[] = this.volumes.clusterIndexKeys('diskOwner')): RetainedVolume[] {
+    const isClaimed = ({ metadata, spec }: PersistentVolume): boolean => {
+      const claim = this.claims.get({ namespace: spec?.claimRef?.namespace, name: spec?.claimRef?.name ?? '' });
+      return claim?.spec?.volumeName === metadata.name && !isTerminating(claim);
+    };
+    return owners
+      .flatMap((key) => this.volumes.byClusterIndex('diskOwner', key))
+      .filter((volume) => !isClaimed(volume))
+      .flatMap(toRetained);
+  }
+
   /** A volume that was made by hand needs no StorageClass object. */
   #findMissingClass({ spec }: PersistentVolumeClaim): string | undefined {
     const name = spec?.storageClassName;
@@ -138,7 +169,15 @@ export class StorageCache implements ClusterStorage {
       .flatMap(reportedDisksOf)
       .filter((disk) => nameKeys(disk).includes(key))
       .filter(({ node, isOffline }) => !isOffline || this.#pods.byClusterIndex('runtime', node).length === 0);
-    return [...local, ...this.claims.in(namespace).byIndex('diskName', name).flatMap(namedDisksOf)];
+    return [...local, ...this.#findClaims(namespace, 'diskName', name, namedDisksOf)];
+  }
+
+  /** Includes the claims that `SYSTEM_NAMESPACE` keeps for the namespace. */
+  #findClaims(namespace: string | undefined, index: string, key: string | undefined, toDisks: typeof disksOf): Disk[] {
+    return [...new Set([namespace, SYSTEM_NAMESPACE])]
+      .flatMap((each) => this.claims.in(each).byIndex(index, key))
+      .flatMap(toDisks)
+      .filter(({ owner }) => owner?.namespace === namespace);
   }
 
   podsUsing(namespace: string, disk: DiskRef): readonly Pod[] {
@@ -161,7 +200,11 @@ export class StorageCache implements ClusterStorage {
     const nodeAgents = this.#pods
       .clusterIndexKeys('runtime')
       .flatMap((node) => this.#pods.byClusterIndex('runtime', node)[0] ?? []);
-    return [...nodeAgents.flatMap(directoriesOf), ...this.claims.list().flatMap(managedDisksOf)];
+    return [
+      ...nodeAgents.flatMap(directoriesOf),
+      ...this.claims.list().flatMap(managedDisksOf),
+      ...this.listUnclaimedVolumes().map(toOfflineDisk),
+    ];
   }
 
   /** The disks in the last reports of the node agents that are not ready. */
@@ -169,12 +212,16 @@ export class StorageCache implements ClusterStorage {
     return this.#pods.byClusterIndex('offline', 'true').flatMap(directoriesOf);
   }
 
-  /** The usable ones of `listDisks` that a VM of this namespace and name used last. */
+  /** The disks that a VM of this namespace and name used last, including offline ones. */
   listDisksOwnedBy(vm: Partial<DiskOwner>): Disk[] {
     const key = ownerKey(vm);
-    const local = this.#pods.byClusterIndex('diskOwner', key).flatMap(localDisksOf);
-    const onClaims = this.claims.in(vm.namespace).byIndex('diskOwner', vm.name).flatMap(managedDisksOf);
-    return [...local.filter(({ owner }) => owner !== undefined && ownerKey(owner) === key), ...onClaims];
+    const local = this.#pods
+      .byClusterIndex('diskOwner', key)
+      .flatMap(reportedDisksOf)
+      .filter(({ node, isOffline }) => !isOffline || this.#pods.byClusterIndex('runtime', node).length === 0);
+    const onClaims = this.#findClaims(vm.namespace, 'diskOwner', vm.name, managedDisksOf);
+    const unclaimed = this.listUnclaimedVolumes([key]).map(toOfflineDisk);
+    return [...local, ...onClaims, ...unclaimed].filter(({ owner }) => owner !== undefined && ownerKey(owner) === key);
   }
 }
 
@@ -207,7 +254,7 @@ const nameKeys = (disk: Disk): string[] =>
 const isManaged = ({ metadata: { labels = {} } }: PersistentVolumeClaim): boolean =>
   labels[NAME_LABEL] !== undefined && labels[INSTANCE_LABEL] !== undefined;
 
-const managedDisksOf = (claim: PersistentVolumeClaim): Disk[] => (isManaged(claim) ? disksOf(claim) : []);
+export const managedDisksOf = (claim: PersistentVolumeClaim): Disk[] => (isManaged(claim) ? disksOf(claim) : []);
 
 /** The replacement of a data disk's claim has an alias, although it is no root disk. */
 const namedDisksOf = (claim: PersistentVolumeClaim): Disk[] =>
@@ -216,11 +263,28 @@ const namedDisksOf = (claim: PersistentVolumeClaim): Disk[] =>
 function disksOf(claim: PersistentVolumeClaim): Disk[] {
   if (isTerminating(claim)) return [];
   const { namespace = '', name } = claim.metadata;
-  // A backup can be restored into another namespace.
-  const owner = { ...(readVolumeClaimOwner(claim) ?? creatorOf(claim)), namespace };
+  const recorded = readVolumeClaimOwner(claim);
+  // Any editor can write the annotation, and a backup can be restored into another namespace.
+  const owner =
+    namespace === SYSTEM_NAMESPACE && recorded ? recorded : { ...(recorded ?? creatorOf(claim)), namespace };
   const sizeMiB = toMiB(claim.status?.capacity?.storage ?? claim.spec?.resources?.requests?.storage);
   return [{ name, namespace, claimName: name, owner, sizeMiB }];
 }
+
+/** Empty if an administrator has given the volume to another claim. */
+function toRetained(volume: PersistentVolume): RetainedVolume[] {
+  const [record, { namespace, name } = {}] = [readVolumeRecord(volume), volume.spec?.claimRef];
+  if (record === undefined || name !== record.claimName || isTerminating(volume)) return [];
+  return namespace === record.owner.namespace || namespace === SYSTEM_NAMESPACE ? [{ ...record, volume }] : [];
+}
+
+function toOfflineDisk({ claimName, owner, volume }: RetainedVolume): Disk {
+  return { name: claimName, namespace: volume.spec?.claimRef?.namespace ?? '', claimName, owner, isOffline: true };
+}
+
+/** The reclaim policy that applies when Holdfast deletes the volume's claim. */
+export const ownPolicyOf = (volume: PersistentVolume | undefined): string | undefined =>
+  volume?.metadata.annotations?.[RECLAIM_POLICY_ANNOTATION] ?? volume?.spec?.persistentVolumeReclaimPolicy;
 
 function trimClaim({ metadata, spec, status }: PersistentVolumeClaim, isServed: boolean): PersistentVolumeClaim {
   const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
@@ -245,11 +309,15 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim, isServed: 
   };
 }
 
-const trimVolume = ({ metadata: { name, uid, resourceVersion }, spec }: PersistentVolume): PersistentVolume => ({
-  metadata: { name, uid, resourceVersion },
-  spec: {
-    claimRef: spec?.claimRef && { namespace: spec.claimRef.namespace },
-    nodeAffinity: spec?.nodeAffinity,
-    persistentVolumeReclaimPolicy: spec?.persistentVolumeReclaimPolicy,
-  },
-});
+function trimVolume({ metadata, spec, status }: PersistentVolume): PersistentVolume {
+  const { name, uid, resourceVersion, deletionTimestamp } = metadata;
+  const kept = Object.entries(metadata.annotations ?? {}).filter(
+    ([key]) => key === VOLUME_RECORD_ANNOTATION || key === RECLAIM_POLICY_ANNOTATION,
+  );
+  const { claimRef, nodeAffinity, persistentVolumeReclaimPolicy } = spec ?? {};
+  return {
+    metadata: { name, uid, resourceVersion, deletionTimestamp, annotations: Object.fromEntries(kept) },
+    spec: { claimRef, nodeAffinity, persistentVolumeReclaimPolicy },
+    status: { phase: status?.phase },
+  };
+}

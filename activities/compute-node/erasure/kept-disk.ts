@@ -18,13 +18,14 @@ import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { recordEvent } from '../../../kubernetes/event-recorder.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeDisks, computeNodes, persistentVolumeClaims } from '../../../kubernetes/resource-types.ts';
 import { currentAttempt } from '../../attempt.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
+import { ownPolicyOf } from '../clusters/storage.ts';
 import { type DiskPorts, observeDisks } from '../kept-disks.ts';
 import { startErasure } from '../qemu/erasure.ts';
+import { deleteDiskClaim } from '../qemu/volumes.ts';
 import { ignoreDeletedNamespace } from './deleted-namespace.ts';
 
 const end = (outcome: ErasureResult['outcome'], message: string): ErasureProgress => ({ result: { outcome, message } });
@@ -49,7 +50,7 @@ export async function eraseKeptDisk(
   }
   const isThere = cache.storage
     .listDisks()
-    .some((disk) => disk.name === name && ('node' in disk ? disk.node === node : disk.namespace === namespace));
+    .some((disk) => disk.name === name && ('node' in disk ? disk.node === node : disk.owner?.namespace === namespace));
   if (!isThere) return hasBegun ? end('Erased', 'the node no longer has it') : end('Unknown', 'it was already gone');
   if (hasBegun) return end('Unknown', 'the erasure began, but the node still has files of it');
   return end('NotErased', 'it is in use, or no deleted ComputeDisk asks for that now');
@@ -63,13 +64,14 @@ async function erase(
   const { disk } = kept;
   const { signal } = currentAttempt();
   const mayErase = async (): Promise<boolean> => {
-    const namespace = disk.owner?.namespace;
-    const vms = await ports.client
-      .list(computeNodes, { namespace })
-      .catch(ignoreDeletedNamespace(ports.client, namespace));
-    return (
-      indexHolders(vms?.items ?? [])(uid, disk) === undefined && (await isDeletedByName(ports.client, kept.listed!))
-    );
+    // A mover runs in the namespace of the ComputeDisk.
+    for (const namespace of new Set([disk.owner?.namespace, kept.listedIn])) {
+      const vms = await ports.client
+        .list(computeNodes, { namespace })
+        .catch(ignoreDeletedNamespace(ports.client, namespace));
+      if (indexHolders(vms?.items ?? [])(uid, disk) !== undefined) return false;
+    }
+    return await isDeletedByName(ports.client, kept.listed!);
   };
   const report = (): void => reportErasure(ports, kept);
   if ('node' in disk) {
@@ -82,9 +84,9 @@ async function erase(
   const unmark = mergePatch({}, { metadata: { labels: { [USED_BY_LABEL]: null } } });
   if (!(await mayErase())) return { next: 'wait' };
   const claim = await client.patch(persistentVolumeClaims, ref, unmark, { signal });
-  const policy = cache.storage.findVolumeOf(claim)?.spec?.persistentVolumeReclaimPolicy;
+  const policy = ownPolicyOf(cache.storage.findVolumeOf(claim));
   report();
-  await remove(client, persistentVolumeClaims, ref, { resourceVersion: claim.metadata.resourceVersion, signal });
+  await deleteDiskClaim(client, cache.storage, ref, { resourceVersion: claim.metadata.resourceVersion, signal });
   if (policy === undefined) return end('Unknown', 'the claim is deleted, and had no known volume');
   if (policy !== 'Retain')
     return end('Erased', `the claim is deleted, and its volume has the reclaim policy ${policy}`);

@@ -1,6 +1,6 @@
 /** Warns when one of Holdfast's claims goes, and its volume stays with a guest's data. */
 
-import { DISCARDED_LABEL, ERASED_LABEL, outlivesClaim } from '../../../core/compute-node/disks/discarded-claim.ts';
+import { DISCARDED_LABEL, ERASED_LABEL } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { DISK_OWNER_ANNOTATION, INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
 import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import { mayHaveStagedData, stageOf } from '../../../core/restic/stage.ts';
@@ -9,6 +9,7 @@ import { recordWarning } from '../../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
 import { readResticReport } from '../../restic/report.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
+import { ownPolicyOf } from '../clusters/storage.ts';
 import type { VmPorts } from '../ports.ts';
 
 type Ports = Pick<VmPorts, 'log' | 'recorder'>;
@@ -55,7 +56,7 @@ export function watchDeletedClaims(ports: Ports, cluster: WatchedCluster): Unsub
     if (kind !== 'deleted') return;
     const hasData = stagesWithData.delete(claim.metadata.uid) || isDiskOrBackup(claim);
     if (!hasData || claim.metadata.labels?.[ERASED_LABEL] !== undefined) return;
-    if (outlivesClaim(storage.findVolumeOf(claim)))
+    if (ownPolicyOf(storage.findVolumeOf(claim)) === 'Retain')
       warnOfVolume(ports, cluster, claim, 'the claim was deleted and the reclaim policy is Retain');
   });
   return () => {

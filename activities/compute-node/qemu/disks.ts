@@ -1,6 +1,6 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
 
-import { hasNoDiskYet, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
+import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
@@ -28,6 +28,7 @@ import { DELETING_DISK, type DiskRelease } from '../provider.ts';
 import { stopErasure } from './erasure.ts';
 import { ensureCleanupPod } from './limit-ranges.ts';
 import { renderVolumeClaim, volumeClaimResources } from './objects.ts';
+import { deleteDiskClaim, retainVolume } from './volumes.ts';
 
 export class VmDisks {
   readonly #client: KubernetesClient;
@@ -58,7 +59,7 @@ export class VmDisks {
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
       const replaced = pendingRootCopy(vm) && reservedEarlierDisks(vm);
       if (replaced) await this.prepareTarget(onEarlierDisks(vm, replaced), vm);
-      else if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
+      else if (vm.status.bootCount > 0 || hasEarlierDisk(vm)) throw goneError('spec.root', claimName);
       else await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
     }
     for (const disk of placement.machine?.dataDisks ?? [])
@@ -93,6 +94,16 @@ export class VmDisks {
       await this.#patchClaim(vm, name, { metadata });
   }
 
+  /** The leader retains the volume too, but perhaps only after the guest has booted. It also reports a refusal. */
+  async retain(vm: PlacedVm): Promise<void> {
+    const { claimName: name } = rootDiskOf(vm, vm.status.placement);
+    const ref = name && { namespace: vm.metadata.namespace, name };
+    if (!ref || this.#storage.findRetainedVolume(ref)) return;
+    await retainVolume(this.#client, ref).catch((error: unknown) => {
+      if (!isApiError(error, 'forbidden')) throw error;
+    });
+  }
+
   async expand(vm: PlacedVm, instance: Instance): Promise<void> {
     const expansion = volumeClaimExpansion(vm, instance);
     if (expansion === undefined) return;
@@ -124,7 +135,7 @@ export class VmDisks {
     for (const name of this.#listVolumeClaimNames(vm)) await this.#unmark({ namespace, name }, placement.instanceId);
     const { claimName, diskId } = rootDiskOf(vm, placement);
     if (diskId === undefined) {
-      if (!keepDisk) await remove(this.#client, persistentVolumeClaims, { namespace, name: claimName });
+      if (!keepDisk) await deleteDiskClaim(this.#client, this.#storage, { namespace, name: claimName });
       return;
     }
     const cleanupPod = cleanupPodRef(placement);

@@ -7,7 +7,12 @@ import { asReservation } from '../../../core/compute-node/migration/reattach.ts'
 import { reservationOf } from '../../../core/compute-node/migration/record.ts';
 import { bypassesScheduler } from '../../../core/compute-node/migration/steps.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
-import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
+import {
+  deliveredSequence,
+  type Instance,
+  type PlacedVm,
+  type StoredVm,
+} from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
 import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
@@ -126,6 +131,7 @@ export class QemuProvider implements VmProvider {
   }
 
   async update(vm: PlacedVm, instance: Instance): Promise<void> {
+    if (deliveredSequence(instance.pod) === undefined) await this.#disks.retain(vm);
     await this.#patch(instance.pod, metadataPatch(vm, instance));
   }
 

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { AGENT_OUTDATED, isOutdated } from '../../../core/compute-node/agent-protocol.ts';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
+import type { VolumeRecord } from '../../../core/compute-node/disks/retained-volume.ts';
 import { FREEZE_STATES } from '../../../core/compute-node/freeze.ts';
 import {
   AGENT_CONTAINER,
@@ -10,6 +11,7 @@ import {
   NODE_REPORT_ANNOTATION,
   POWER_STATUS_ANNOTATION,
   VM_CONTAINER,
+  VOLUME_RECORD_ANNOTATION,
 } from '../../../core/compute-node/names.ts';
 import { type FailedNodeAgent, MAX_FAILURE_LENGTH, nodeAgentFailure } from '../../../core/compute-node/node-failure.ts';
 import { isUuid } from '../../../core/compute-node/pod/layout.ts';
@@ -143,6 +145,16 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
 
 export const readVolumeClaimOwner = (claim: KubernetesObject): DiskOwner | undefined =>
   parseAnnotation(claim, DISK_OWNER_ANNOTATION, ownerSchema);
+
+const volumeRecordSchema = z.object({
+  claimName: z.string(),
+  instanceId: z.string(),
+  owner: z.unknown().transform(parseDiskOwner),
+  namespaceUid: z.string().optional(),
+});
+
+export const readVolumeRecord = (volume: KubernetesObject): VolumeRecord | undefined =>
+  parseAnnotation(volume, VOLUME_RECORD_ANNOTATION, volumeRecordSchema);
 
 export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>
   parseAnnotation(pod, POWER_STATUS_ANNOTATION, powerStatusSchema);

@@ -60,7 +60,7 @@ function describeDisk(disk: ComputeDiskSpec): Finding {
   if (disk.state === 'Lost') return warning(message, 'The node was deleted. If its storage still exists, erase that.');
   if (disk.reason === 'UsedByPod') return warning(message, disk.message ?? 'A pod still uses it.');
   if (claimName !== undefined)
-    return warning(message, `If nobody needs it, run \`kubectl delete pvc ${claimName} -n ${vm?.namespace}\` there.`);
+    return warning(message, 'If nobody needs it, delete its ComputeDisk while Holdfast runs.');
   return warning(message, `If nobody needs it, delete its ComputeDisk while Holdfast runs, or ${howToErase(disk)}.`);
 }
 

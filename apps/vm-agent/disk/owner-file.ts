@@ -6,8 +6,11 @@ import type { DiskOwner, VmDefinition } from '../../../core/compute-node/protoco
 import { readShared, renameDurably } from '../files.ts';
 import { readGuestData } from '../inputs.ts';
 
-export const describeOwner = ({ name, uuid, network, diskAliases }: VmDefinition): string =>
-  JSON.stringify({ name, uuid, mac: network.mac, aliases: diskAliases } satisfies Omit<DiskOwner, 'namespace'>);
+export const describeOwner = ({ name, uuid, network, diskAliases, diskOrigin }: VmDefinition): string =>
+  JSON.stringify({ name, uuid, mac: network.mac, aliases: diskAliases, ...diskOrigin } satisfies Omit<
+    DiskOwner,
+    'namespace'
+  >);
 
 /** The caller must hold the directory's lock. `description` is from `describeOwner`. */
 export async function writeOwnerFile({ state, secret }: VmDirectories, description: string): Promise<void> {

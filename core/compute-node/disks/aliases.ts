@@ -9,7 +9,7 @@ import { DISK_OWNER_ANNOTATION } from '../names.ts';
 import type { ClusterStorage } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { type Disk, type DiskRejection, diskName, rootDiskOf } from './disk.ts';
-import { isMover } from './mover.ts';
+import { isMover, ownerNamespaceOf } from './mover.ts';
 
 /**
  * The most recently used is first. Only names that a spec has used count, so migrations do not lengthen the list. The
@@ -26,7 +26,7 @@ export function listAliases(vm: ComputeNode, placement: Placement): string[] | u
 export function listNamedDisks(vm: ComputeNode, storage: ClusterStorage): Disk[] {
   const [{ namespace = '' }, name] = [vm.metadata, vm.spec.root.disk];
   if (name === undefined) return [];
-  const disks = storage.findDisks(namespace, name).filter((disk) => !isMover(vm) || disk.name === name);
+  const disks = storage.findDisks(ownerNamespaceOf(vm), name).filter((disk) => !isMover(vm) || disk.name === name);
   // The field also takes a claim that Holdfast did not create.
   const claim = isUuid(name) ? undefined : storage.findVolumeClaim(namespace, name);
   if (claim !== undefined && !claim.isManaged && !claim.isTerminating && !disks.some((disk) => disk.name === name))

@@ -15,7 +15,7 @@ export type DiskRef =
 export type Disk = {
   name: string;
   owner?: DiskOwner;
-  /** It is known only from the last report of a node agent that is not ready. */
+  /** It is known only from the last report of a node agent that is not ready, or from a volume that has lost its claim. */
   isOffline?: boolean;
   sizeMiB?: number;
   /** Set on a node's directory that no VM can boot. It is only listed and erased. */
@@ -58,6 +58,8 @@ export const DISK_REJECTIONS = [
   DISK_MISSING,
   'DiskNotFound',
   'ClaimsUnknown',
+  'DiskChoiceNeeded',
+  'WaitingForDisk',
 ] as const;
 
 export interface DiskRejection {
@@ -70,9 +72,14 @@ export const ownerOf = ({ metadata }: ComputeNode): string => `${metadata.namesp
 export const usesExistingDisk = ({ spec: { root } }: ComputeNode): boolean =>
   (root.disk ?? root.claimName) !== undefined;
 
+/** True if the VM has the disk of an earlier VM of its name. That disk counts as its own. */
+export const tookDiskBack = (vm: ComputeNode): boolean => vm.status?.diskOrigin !== undefined && !usesExistingDisk(vm);
+
+export const hasEarlierDisk = (vm: ComputeNode): boolean => usesExistingDisk(vm) || tookDiskBack(vm);
+
 /** A restore gives a stopped VM its disk without a boot. */
 export const hasNoDiskYet = (vm: ComputeNode): boolean =>
-  !vm.status?.bootCount && vm.status?.restore?.completedAt === undefined && !usesExistingDisk(vm);
+  !vm.status?.bootCount && vm.status?.restore?.completedAt === undefined && !hasEarlierDisk(vm);
 
 export function rootDiskOf(vm: ComputeNode, placement: Placement): DiskRef {
   const { namespace = '', name } = vm.metadata;

@@ -3,6 +3,7 @@ import type { ComputeDisk, ComputeDiskSpec } from '../../../crds/compute/compute
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { nodeDirectory, OWNER_FILE } from '../pod/layout.ts';
 import type { Disk } from './disk.ts';
+import { NO_OWNER } from './mover.ts';
 
 export type NodeState = ComputeDiskSpec['nodeState'];
 
@@ -50,7 +51,7 @@ export function findProblem(
       reason: remnant,
       message: `A move handed this disk to another node, whose copy is newer if it is complete. To use this one, remove the ending .<ID>.yielded from the file in ${data} on its node. ${TO_ERASE}`,
     };
-  if (owner === undefined)
+  if (owner === undefined || (owner.namespace === NO_OWNER.namespace && owner.name === NO_OWNER.name))
     return {
       reason: 'NoOwner',
       message: `No valid owner is recorded. An administrator assigns the disk by writing {"namespace":"NAMESPACE","name":"VM"} to ${data}/${OWNER_FILE} on its node, with mode 0644.`,

@@ -2,9 +2,10 @@ import { expect, test } from 'vitest';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
-import { ON_CORDON_ANNOTATION } from '../names.ts';
+import { ON_CORDON_ANNOTATION, SYSTEM_NAMESPACE } from '../names.ts';
 import type { KeptDisk } from './kept-disk.ts';
-import { describeDrain, holdsDrain, planMovers } from './moves.ts';
+import { ownerNamespaceOf } from './mover.ts';
+import { describeDrain, holdsDrain, planMovers, renderMover } from './moves.ts';
 
 const DISK = { name: 'a', diskId: 'a', node: 'n' };
 const DELETED = { deletionTimestamp: '2026-01-01T00:00:00Z' };
@@ -28,7 +29,10 @@ test.each<[string, Partial<KeptDisk>, string?, string?]>([
   ['waits for its turn', blocked('TooManyMigrations'), 'Moving'],
   ['may stay', { ...STAYS, ...blocked('NoCapacity') }, 'Stays'],
   ['has no node agent', { disk: { ...DISK, isOffline: true } }, 'Blocked', 'not ready'],
-  ['has no owner', { problem: { reason: 'NoOwner', message: '' } }, 'Blocked', 'No VM can open'],
+  ['has no owner', { problem: { reason: 'NoOwner', message: '' } }, 'Moving'],
+  ['has lost its namespace', { problem: { reason: 'NamespaceGone', message: '' } }, 'Moving'],
+  ['a pod uses', { problem: { reason: 'UsedByPod', message: '' } }, 'Blocked', 'no pod uses it'],
+  ['was handed over', { problem: { reason: 'HandedOver', message: '' } }, 'Blocked', 'outdated'],
   ['finds no target', blocked('NoCapacity'), 'Blocked', 'reports: why'],
   [
     'has a mover whose step fails',
@@ -62,6 +66,14 @@ test.each<[string, Partial<KeptDisk>, boolean]>([
   ['is being copied, but is to be erased', { ...moved(COPYING), ...listed(DELETED) }, true],
 ])('whether the mover goes of a disk that %s', (_, changes, goes) => {
   expect(planMovers([kept(changes)], [changes.mover!])).toEqual({ create: [], remove: goes ? [changes.mover] : [] });
+});
+
+test("only a mover in Holdfast's namespace acts for another namespace", () => {
+  const disk = { ...DISK, owner: { namespace: 'gone', name: 'db' } };
+  const moverIn = (listedIn: string) => renderMover(kept({ disk, listedIn }), []);
+  const mover = moverIn(SYSTEM_NAMESPACE);
+  const started = { ...mover, spec: { ...mover.spec, powerState: 'Running' as const } };
+  expect([mover, moverIn('team'), started].map(ownerNamespaceOf)).toEqual(['gone', 'team', SYSTEM_NAMESPACE]);
 });
 
 test('a mover without a disk is deleted once', () => {

@@ -9,9 +9,9 @@ import { REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { DISK_ONLY_SIZE } from '../migration/disk-only.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
-import { MOVER_LABEL, ON_CORDON_ANNOTATION } from '../names.ts';
+import { MOVER_LABEL, MOVER_NAMESPACE_LABEL, ON_CORDON_ANNOTATION } from '../names.ts';
 import type { KeptDisk } from './kept-disk.ts';
-import { moverName } from './mover.ts';
+import { moverName, NO_OWNER } from './mover.ts';
 
 /** Each reserves memory on the node, which takes part in only two migrations at a time. */
 const MAX_MOVERS_PER_NODE = 4;
@@ -31,8 +31,10 @@ export function describeDrain(kept: KeptDisk): { drain: ComputeDiskSpec['drain']
   const { disk, nodeState, problem, mover } = kept;
   if (nodeState === undefined || nodeState === 'Deleted' || disk.remnant === 'Incomplete') return undefined;
   if (!holdsDrain(kept)) return { drain: 'Stays' };
-  if (disk.isOffline) return { drain: 'Blocked', cause: 'The node agent is not ready' };
-  if (problem !== undefined) return { drain: 'Blocked', cause: 'No VM can open it' };
+  if (disk.isOffline)
+    return { drain: 'Blocked', cause: 'node' in disk ? 'The node agent is not ready' : 'Its volume has no claim yet' };
+  if (problem?.reason === 'UsedByPod') return { drain: 'Blocked', cause: 'It moves once no pod uses it' };
+  if (problem?.reason === 'HandedOver') return { drain: 'Blocked', cause: 'Only you can tell whether it is outdated' };
   const cause = mover && explainStuckMover(mover);
   return cause === undefined ? { drain: 'Moving' } : { drain: 'Blocked', cause };
 }
@@ -45,8 +47,12 @@ function explainStuckMover({ metadata, status }: ComputeNode): string | undefine
   return `ComputeNode ${metadata.name}, which is to move it, reports: ${cause.message}`;
 }
 
+/** A mover runs in the namespace of the ComputeDisk, and can mount no claim of another. */
+export const isClaimMisplaced = ({ disk, listedIn }: KeptDisk): boolean =>
+  'namespace' in disk && disk.namespace !== listedIn;
+
 const wantsMover = (kept: KeptDisk): boolean =>
-  describeDrain({ ...kept, mover: undefined })?.drain === 'Moving' && !isErased(kept);
+  describeDrain({ ...kept, mover: undefined })?.drain === 'Moving' && !isErased(kept) && !isClaimMisplaced(kept);
 
 /** `movers` are all that exist. */
 export function planMovers(
@@ -68,7 +74,8 @@ export function planMovers(
 }
 
 /** `taints` are those of the disk's node. The disk may go to any node that is reserved in the same way. */
-export function renderMover({ disk: { name, owner } }: KeptDisk, taints: readonly Taint[]): ComputeNode {
+export function renderMover({ disk, listedIn }: KeptDisk, taints: readonly Taint[]): ComputeNode {
+  const { name, owner = NO_OWNER } = disk;
   const tolerations = taints
     .filter(({ key }) => !key.startsWith('node.kubernetes.io/') && !REMOVAL_TAINTS.includes(key))
     .map(({ key, value }) => ({ key, value }));
@@ -76,9 +83,12 @@ export function renderMover({ disk: { name, owner } }: KeptDisk, taints: readonl
     apiVersion: COMPUTE_API_VERSION,
     kind: COMPUTE_NODE.kind,
     metadata: {
-      namespace: owner?.namespace,
-      name: moverName(owner?.namespace, name),
-      labels: { [MOVER_LABEL]: owner?.name ?? '' },
+      namespace: listedIn,
+      name: moverName(listedIn, name),
+      labels: {
+        [MOVER_LABEL]: owner.name,
+        ...(owner.namespace !== listedIn && { [MOVER_NAMESPACE_LABEL]: owner.namespace }),
+      },
     },
     spec: {
       root: { disk: name },

@@ -6,13 +6,13 @@ import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { DEFINITION_ANNOTATION, NAME_LABEL } from '../names.ts';
 import { readAnnotation, type Vm } from '../observation.ts';
 import type { VmDefinition } from '../protocol.ts';
-import { usesExistingDisk } from './disk.ts';
+import { hasEarlierDisk } from './disk.ts';
 
 /** An agent reports the size only once qemu has run. Until then, it is the one that the pod was told to create. */
 export function importedSizeGiB(vm: Vm, pod: Pod | undefined): number | undefined {
   const sizeGiB = readAnnotation<VmDefinition>(pod, DEFINITION_ANNOTATION)?.sizeGiB ?? 0;
   const isValid = Number.isInteger(sizeGiB) && sizeGiB >= 1 && sizeGiB <= (vm.spec.root.sizeGiB ?? 0);
-  return isValid && vm.status.bootCount > 0 && !usesExistingDisk(vm) ? sizeGiB : undefined;
+  return isValid && vm.status.bootCount > 0 && !hasEarlierDisk(vm) ? sizeGiB : undefined;
 }
 
 /** For a claim without `DISK_OWNER_ANNOTATION`: the VM that has created it. */

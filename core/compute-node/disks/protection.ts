@@ -7,7 +7,8 @@ import type { DiskOwner } from '../protocol.ts';
 import { volumeClaimInSpec } from '../restore/overrides.ts';
 import { listAliases } from './aliases.ts';
 import { listDisksOf, rootDiskOf, type VolumeClaim } from './disk.ts';
-import { ownerNameOf } from './mover.ts';
+import { ownerNameOf, ownerNamespaceOf } from './mover.ts';
+import { originOf } from './owner.ts';
 
 export interface VolumeClaimPatch {
   name: string;
@@ -19,9 +20,9 @@ export const listVolumeClaimNames = (vm: ComputeNode): string[] => [
 ];
 
 function toOwner(vm: PlacedVm): DiskOwner {
-  const { namespace = '' } = vm.metadata;
+  const namespace = ownerNamespaceOf(vm);
   const { uuid, mac, placement } = vm.status;
-  return { namespace, name: ownerNameOf(vm), uuid, mac, aliases: listAliases(vm, placement) };
+  return { namespace, name: ownerNameOf(vm), uuid, mac, aliases: listAliases(vm, placement), ...originOf(vm) };
 }
 
 /** The next VM on this disk takes its identity from the annotation. */

@@ -2,7 +2,7 @@
 import { isTerminating } from '../../pods/predicates.ts';
 import { findUnsavedBackup } from '../backup/last-backup.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
-import { hasNoDiskYet, usesExistingDisk } from './disk.ts';
+import { hasNoDiskYet, tookDiskBack, usesExistingDisk } from './disk.ts';
 
 export type DiskOutcome = 'Retain' | 'LastBackupFailed' | 'Taken' | 'Existing' | 'Deleted';
 
@@ -12,6 +12,7 @@ export const keepsDisk = (outcome: DiskOutcome): boolean => outcome !== 'Deleted
 export function chooseDiskOutcome(vm: PlacedVm, instance: Pick<Instance, 'backups'>, isTaken = false): DiskOutcome {
   if (isTaken) return 'Taken';
   if (usesExistingDisk(vm)) return 'Existing';
+  if (tookDiskBack(vm) && vm.status.placement.state !== 'Bound') return 'Existing';
   if (vm.spec.deletionPolicy === 'Retain' && vm.status.placement.state === 'Bound') return 'Retain';
   return findUnsavedBackup(vm, instance) === undefined ? 'Deleted' : 'LastBackupFailed';
 }

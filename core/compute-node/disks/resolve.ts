@@ -24,6 +24,7 @@ import {
   rootDiskOf,
   type VolumeClaim,
 } from './disk.ts';
+import { isSystemMover, ownerNamespaceOf } from './mover.ts';
 
 /** A disk that limits the VM to some nodes. */
 interface Found {
@@ -46,6 +47,8 @@ interface Context {
   findHolder: FindHolder;
   /** The target of a migration gets a new root disk on any node, unless the VM has `root.claimName`. */
   isMigrating?: boolean;
+  /** The name of the disk that a new VM takes back. */
+  keptDisk?: string;
 }
 
 export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
@@ -99,6 +102,8 @@ function resolveNewRoot(context: Context): RootResult {
       rejectReplacedVolumeClaim(context.vm, context.cluster.storage, 'spec.root.claimName', claimName) ??
       resolveRootClaim(context, 'spec.root.claimName', volumeClaimInUse(context.vm, claimName))
     );
+  const { keptDisk } = context;
+  if (keptDisk !== undefined) return resolveByName(context, 'The kept disk of this VM', keptDisk);
   if (disk === undefined) return { root: {}, found: [] };
   const field = 'spec.root.disk';
   const disks = listNamedDisks(context.vm, context.cluster.storage);
@@ -108,23 +113,25 @@ function resolveNewRoot(context: Context): RootResult {
     const users = disks.map((each) => findUser(context, `${field}: disk ${each.name}`, each));
     return (users.every(Boolean) && users[0]) || chosen;
   }
-  if (chosen?.isOffline)
+  if (chosen?.isOffline && 'node' in chosen)
     return {
       reason: 'DiskNotFound',
       message: `${field}: the disk is ${nameWithNode(chosen)}, whose node agent is not ready`,
     };
-  const name = chosen?.name ?? disk;
-  // A claim that Holdfast created never has a UUID as its name.
-  return (isUuid(name) ? resolveLocal : resolveRootClaim)(context, field, name);
+  return resolveByName(context, field, chosen?.name ?? disk);
 }
 
+/** A claim that Holdfast created never has a UUID as its name. */
+const resolveByName = (context: Context, field: string, name: string): RootResult =>
+  (isUuid(name) ? resolveLocal : resolveRootClaim)(context, field, name);
+
 function resolveLocal(context: Context, field: string, diskId: string): RootResult {
-  const namespace = namespaceOf(context);
+  const namespace = ownerNamespaceOf(context.vm);
   // The status of a restored VM vouches for a disk that has no recorded owner.
-  const isRestored = context.vm.status?.placement !== undefined;
+  const mayBeUnowned = context.vm.status?.placement !== undefined || isSystemMover(context.vm);
   const copies = context.cluster.storage
     .findLocalDisks(diskId)
-    .filter(({ owner }) => (owner === undefined ? isRestored : owner.namespace === namespace));
+    .filter(({ owner }) => (owner === undefined ? mayBeUnowned : owner.namespace === namespace));
   const chosen = copies.find(({ node }) => node === context.vm.spec.placement?.nodeName);
   if (chosen === undefined && copies.length > 1) {
     const nodes = [...new Set(copies.map(({ node }) => node))].sort();
@@ -190,7 +197,7 @@ const namespaceOf = ({ vm }: Context): string => vm.metadata.namespace ?? '';
 
 type NodeIdentity = Pick<NodeInventory, 'name' | 'labels'>;
 
-export const reachesVolumeClaim = ({ nodeTerms }: VolumeClaim, node: NodeIdentity): boolean =>
+export const reachesVolumeClaim = ({ nodeTerms }: Pick<VolumeClaim, 'nodeTerms'>, node: NodeIdentity): boolean =>
   nodeTerms?.some((term) => matchesTerm(term, node)) ?? true;
 
 const foundClaim = (field: string, claim: VolumeClaim): Found => ({

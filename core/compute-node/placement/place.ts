@@ -76,7 +76,7 @@ function prepareFit(
     const disks =
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
-      resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined });
+      resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined, keptDisk: input.keptDisk });
     if ('reason' in disks) return disks;
     if (vm.status?.placement === undefined && !chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass()))
       return { reason: 'ClaimsUnknown', message: CLASSES_UNKNOWN };

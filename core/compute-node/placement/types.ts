@@ -95,6 +95,8 @@ export interface PlacementInput {
   restoreTo?: string;
   /** The cluster that has the backup of `spec.image.backup`. */
   backupClusterUid?: string;
+  /** The name of the disk that a new VM takes back. */
+  keptDisk?: string;
   clusters: ClusterInventory[];
   /** All other ComputeNodes. `placement`, `nextPlacement`, `proposedPlacement` and `migration.peer` hold resources and disks. */
   others: readonly ComputeNode[];

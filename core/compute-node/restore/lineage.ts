@@ -8,14 +8,18 @@ import type { DiskPeriod } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isOfPeriodByTime, unknownLineage } from '../backup/old-formats.ts';
+import { tookDiskBack } from '../disks/disk.ts';
 
 /** Newest first. A migration changes neither the VM's UID nor `status.restore`, so it begins no period. */
-export function lineageOf({ metadata, status }: ComputeNode): DiskPeriod[] {
+export function lineageOf(vm: ComputeNode): DiskPeriod[] {
+  const { metadata, status } = vm;
+  // A disk that is taken back continues the period of its earlier VM.
+  const period = tookDiskBack(vm) ? status?.diskOrigin?.period : undefined;
   const { restore, uuid, recovery } = status ?? {};
   // A backup in a claim records no history.
   if (recovery?.rootCopy !== undefined) return [{ id: recovery.rootCopy.id, since: recovery.rootCopy.at }];
   if (restore === undefined)
-    return [{ id: metadata.uid, since: uuid === metadata.uid ? undefined : metadata.creationTimestamp }];
+    return [{ id: period ?? metadata.uid, since: uuid === metadata.uid ? undefined : metadata.creationTimestamp }];
   const { id, takenAt, completedAt, lineage = unknownLineage(takenAt) } = restore;
   return completedAt === undefined ? lineage : [{ id, since: completedAt }, ...lineage].slice(0, MAX_LINEAGE);
 }

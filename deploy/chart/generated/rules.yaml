@@ -956,6 +956,12 @@ vms:
       - list
       - watch
   - apiGroups:
+      - ""
+    resources:
+      - persistentvolumes
+    verbs:
+      - patch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - storageclasses

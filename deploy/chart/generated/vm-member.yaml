@@ -31,6 +31,12 @@ rules:
       - list
       - watch
   - apiGroups:
+      - ""
+    resources:
+      - persistentvolumes
+    verbs:
+      - patch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - storageclasses

@@ -286,6 +286,54 @@ rules:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: holdfast-vm-volumes
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - "*"
+        resources:
+          - persistentvolumes
+        operations:
+          - UPDATE
+  matchConditions:
+    - name: by-holdfast
+      expression: request.userInfo.username.matches("^system:serviceaccount:[^:]+:holdfast(-member)?$")
+  validations:
+    - expression: dyn(oldObject).spec.?claimRef.?name.orValue("").startsWith("vm-")
+      message: Holdfast may only retain the volume of a VM's disk, and claim it again once it is released.
+      reason: Forbidden
+    - expression: dyn(object).?metadata.?labels == dyn(oldObject).?metadata.?labels && dyn(object).?metadata.?finalizers == dyn(oldObject).?metadata.?finalizers && dyn(object).?metadata.?ownerReferences == dyn(oldObject).?metadata.?ownerReferences && dyn(object).?spec.?claimRef.?name == dyn(oldObject).?spec.?claimRef.?name && [dyn(object), dyn(oldObject)].all(each, each.?metadata.?annotations.orValue({}).all(key, key in ["compute.holdfast.dev/disk", "compute.holdfast.dev/reclaim-policy"] || dyn(object).?metadata.?annotations[?key] == dyn(oldObject).?metadata.?annotations[?key])) && [dyn(object), dyn(oldObject)].all(each, each.?spec.orValue({}).all(key, key in ["persistentVolumeReclaimPolicy", "claimRef"] || dyn(object).?spec[?key] == dyn(oldObject).?spec[?key]))
+      message: Holdfast may only retain the volume of a VM's disk, and claim it again once it is released.
+      reason: Forbidden
+    - expression: dyn(object).spec.persistentVolumeReclaimPolicy in ["Retain", dyn(oldObject).metadata.?annotations[?"compute.holdfast.dev/reclaim-policy"].orValue(dyn(oldObject).spec.persistentVolumeReclaimPolicy)] && dyn(object).metadata.?annotations[?"compute.holdfast.dev/reclaim-policy"].orValue(dyn(oldObject).metadata.?annotations[?"compute.holdfast.dev/reclaim-policy"].orValue(dyn(oldObject).spec.persistentVolumeReclaimPolicy)) == dyn(oldObject).metadata.?annotations[?"compute.holdfast.dev/reclaim-policy"].orValue(dyn(oldObject).spec.persistentVolumeReclaimPolicy)
+      message: Holdfast may only retain the volume of a VM's disk, and claim it again once it is released.
+      reason: Forbidden
+    - expression: dyn(object).?spec.?claimRef == dyn(oldObject).?spec.?claimRef || dyn(oldObject).metadata.?annotations[?"compute.holdfast.dev/disk"].orValue("") != "" && dyn(oldObject).status.phase != "Bound" && (dyn(object).spec.claimRef.namespace == "holdfast-vm-system" || dyn(oldObject).metadata.?annotations[?"compute.holdfast.dev/disk"].orValue("").contains('"namespace":"' + dyn(object).spec.claimRef.namespace + '"'))
+      message: Holdfast may only retain the volume of a VM's disk, and claim it again once it is released.
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: holdfast-vm-volumes
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  policyName: holdfast-vm-volumes
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: holdfast-vm-claims
   annotations:
     helm.sh/resource-policy: keep

@@ -14,7 +14,14 @@ import { pause } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { computeDisks, computeNodes, nodes, pods } from '../../../kubernetes/resource-types.ts';
+import {
+  computeDisks,
+  computeNodes,
+  nodes,
+  persistentVolumes,
+  pods,
+  secrets,
+} from '../../../kubernetes/resource-types.ts';
 import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { phaseAttribute } from '../../../workflows/search-attributes.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
@@ -43,17 +50,20 @@ function runCleanup(pod: Pod): boolean {
 }
 
 /** Creates the directory of a migration's target, once that has accepted a node-local disk. */
-function receive({ metadata: { namespace = '', labels = {}, annotations = {} }, spec }: Pod) {
+async function receive({ metadata, spec }: Pod) {
+  const { labels = {}, annotations = {} } = metadata;
   const id = labels[names.INSTANCE_LABEL]!;
   const { transfer } = JSON.parse(annotations[names.POWER_STATUS_ANNOTATION] ?? '{}');
   if (transfer?.state !== 'accepted' || received.has(id) || !JSON.stringify(spec).includes(names.DISK_ROOT)) return;
+  const { data = {} } = await plane.client.get(secrets, metadata);
+  const { namespace } = JSON.parse(atob(data[names.GUEST_CONFIG_KEY]!));
   received.add(id);
   const owner = JSON.parse(describeOwner(JSON.parse(annotations[names.DEFINITION_ANNOTATION]!)));
   DISKS_OF[spec.nodeName!]!.add(id, { ...owner, namespace });
 }
 
 async function report() {
-  for (const pod of await plane.vmPods()) receive(pod);
+  for (const pod of await plane.vmPods()) await receive(pod);
   for (const [name, own] of Object.entries(DISKS_OF)) {
     const { metadata } = await plane.client.get(pods, agentOf(name));
     const before = metadata.annotations?.[names.NODE_REPORT_ANNOTATION] ?? '';
@@ -91,7 +101,8 @@ const whenErasePodRuns = (id: string) =>
 async function boot(name: string, namespace = 'default', spec: object = {}): Promise<string> {
   await plane.createVm(`${namespace}/${name}`, spec);
   const id = (await plane.whenStatus(`${namespace}/${name}`, RUNNING)).placement?.instanceId ?? '';
-  disks.add(id, { namespace, name });
+  const { annotations = {} } = (await plane.vmPods(name))[0]!.metadata;
+  disks.add(id, { namespace, ...JSON.parse(describeOwner(JSON.parse(annotations[names.DEFINITION_ANNOTATION]!))) });
   return id;
 }
 
@@ -103,18 +114,21 @@ async function leave(namespace = 'default'): Promise<string> {
   return id;
 }
 
-function createLocalVolume(storageClassName: string, hostname: string) {
+function createLocalVolume(storageClassName: string, hostname: string, persistentVolumeReclaimPolicy = 'Retain') {
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [hostname] }];
   const spec = {
     ...{
       storageClassName,
+      persistentVolumeReclaimPolicy,
       capacity: { storage: '2Gi' },
       accessModes: ['ReadWriteOnce'],
       hostPath: { path: '/unused' },
     },
     nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
   };
-  return plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: randomUUID() }, spec });
+  // No such provisioner runs, so a volume that is to be deleted stays Released.
+  const metadata = { name: randomUUID(), annotations: { 'pv.kubernetes.io/provisioned-by': 'example.com/none' } };
+  return plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata, spec });
 }
 
 /** The claim of a deleted VM, on a volume of node-1. */
@@ -173,6 +187,67 @@ test('a deleted namespace leaves the disks of its VMs and its ComputeDisks, and 
   await plane.deleteVms('team/back');
   await whenNoCleanup();
   expect(disks.listDirectories()).toEqual([id, kept].sort());
+});
+
+const onClaim = (storageClassName: string) => ({
+  root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName },
+});
+const policiesOf = async (storageClass: string) =>
+  (await plane.client.list(persistentVolumes)).items
+    .filter(({ spec }) => spec?.storageClassName === storageClass)
+    .map(({ spec, status }) => `${status?.phase} ${spec?.persistentVolumeReclaimPolicy}`)
+    .sort();
+
+test('a VM that is created again gets its disk back, or the one that is chosen', async () => {
+  const id = await boot('again');
+  const { uuid, mac } = await plane.whenStatus('again', RUNNING);
+  const back = { phase: 'Running', uuid, mac, placement: { diskId: id } };
+  await plane.deleteVms('again');
+  await plane.createVm('again');
+  await plane.whenStatus('again', back);
+  await plane.deleteVms('again');
+  await plane.createVm('again', { image: { containerDisk: 'example/other:1' } });
+  const conditions = expect.arrayContaining([expect.objectContaining({ type: 'NeedsAttention', status: 'True' })]);
+  await plane.whenStatus('again', { reason: 'DiskChoiceNeeded', message: like(id), conditions });
+  await plane.kubectl('annotate', 'computenode', 'again', `${names.ROOT_DISK_ANNOTATION}=${id}`);
+  await plane.whenStatus('again', back);
+  await plane.patchVm('again', { deletionPolicy: 'Delete' });
+  await plane.deleteVms('again');
+  expect(disks.listDirectories()).toEqual([]);
+});
+
+test("a deleted namespace's disks leave a drained node, and return to the VMs that are created again", async () => {
+  await plane.kubectl('create', 'namespace', 'ci');
+  await createLocalVolume('ci', 'node-1', 'Delete');
+  await plane.createVm('ci/claimed', onClaim('ci'));
+  const [id, { podName = '', uuid }] = await Promise.all([
+    boot('runner', 'ci'),
+    plane.whenStatus('ci/claimed', RUNNING),
+  ]);
+  await plane.kubectl('delete', 'namespace', 'ci');
+  for (const each of [id, podName]) await whenListed(each, { state: 'Orphaned', reason: 'NamespaceGone' });
+  await createLocalVolume('ci', 'node-2', 'Delete');
+  await plane.kubectl('uncordon', 'node-2');
+  await drain();
+  expect([disks.list(), otherDisks.list()]).toMatchObject([[], [{ owner: { namespace: 'ci', name: 'runner' } }]]);
+  await expect.poll(() => policiesOf('ci')).toEqual(['Bound Retain', 'Released Delete']);
+  await plane.kubectl('create', 'namespace', 'ci');
+  await Promise.all([plane.createVm('ci/runner'), plane.createVm('ci/claimed', onClaim('ci'))]);
+  await plane.whenStatus('ci/runner', { phase: 'Running', placement: { diskId: otherDisks.list()[0]!.id } });
+  const { placement } = await plane.whenStatus('ci/claimed', { phase: 'Running', uuid, placement: { node: 'node-2' } });
+  await plane.kubectl('delete', 'namespace', 'ci');
+  await whenListed(placement!.claimName!, { reason: 'NamespaceGone' });
+  await erase(placement!.claimName!, `--namespace=${names.SYSTEM_NAMESPACE}`);
+  await expect.poll(() => policiesOf('ci')).toEqual(['Released Delete', 'Released Delete']);
+});
+
+test('with deletionPolicy: Delete, a volume goes with its namespace', async () => {
+  await plane.kubectl('create', 'namespace', 'throwaway');
+  await createLocalVolume('throwaway', 'node-1', 'Delete');
+  await plane.createVm('throwaway/vm', { ...onClaim('throwaway'), deletionPolicy: 'Delete' });
+  await plane.whenStatus('throwaway/vm', RUNNING);
+  await plane.kubectl('delete', 'namespace', 'throwaway');
+  await expect.poll(() => policiesOf('throwaway')).toEqual(['Released Delete']);
 });
 
 test('deletionPolicy: Delete erases the disk at once', async () => {

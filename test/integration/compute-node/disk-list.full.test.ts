@@ -110,7 +110,9 @@ test('a disk leaves the list when a VM takes it, and is orphaned if that VM is a
 
 test('a disk whose namespace is gone is listed for administrators, until the namespace is back', async () => {
   await plane.kubectl('delete', 'namespace', 'team');
-  await whenListed({ [`${SYSTEM_NAMESPACE}/${db.id}`]: 'NamespaceGone' });
+  const bothIn = (namespace: string, state: string) =>
+    whenListed({ [`${namespace}/${db.id}`]: state, [`${namespace}/${claimName}`]: state });
+  await bothIn(SYSTEM_NAMESPACE, 'NamespaceGone');
   await plane.kubectl('create', 'namespace', 'team');
-  await whenListed({ [`team/${db.id}`]: 'Retained' });
+  await bothIn('team', 'Retained');
 });

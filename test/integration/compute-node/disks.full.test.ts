@@ -148,10 +148,12 @@ describe.concurrent('existing disks', () => {
     }
   });
 
-  test('a VM says that its name has a retained disk, until that is deleted', async () => {
+  test('a VM that was given a new disk says that its name has a kept one, until that is deleted', async () => {
     const { podName = '' } = await createVmOnClaim('retained', { deletionPolicy: 'Retain' });
     await plane.deleteVms('retained');
-    await plane.createVm('retained');
+    await plane.createVm('retained', { image: { containerDisk: 'example/other:1' } });
+    await plane.whenStatus('retained', failed('DiskChoiceNeeded', podName));
+    await plane.kubectl('annotate', 'computenode', 'retained', 'compute.holdfast.dev/root-disk=new');
     await plane.whenStatus('retained', { ...RUNNING, ...having('RetainedDiskExists', 'DiskNotUsed', podName) });
     await plane.kubectl('delete', 'pvc', podName);
     await plane.whenStatus('retained', lacking('RetainedDiskExists'));
@@ -161,7 +163,8 @@ describe.concurrent('existing disks', () => {
     const { podName = '' } = await createVmOnClaim('abandoned');
     await plane.kubectl('annotate', 'computenode/abandoned', `${names.ABANDON_ANNOTATION}=true`);
     await plane.deleteVms('abandoned');
-    await Promise.all([plane.createVm('abandoned'), plane.createVm('heir', { root: { disk: podName } })]);
+    await plane.createVm('abandoned', { deletionPolicy: 'Delete' });
+    await plane.createVm('heir', { root: { disk: podName } });
     await plane.whenStatus('abandoned', having('DuplicatePod', 'OrphanedPod', podName));
     expect(await plane.whenEvent('abandoned', 'DuplicatePod')).toMatchObject({ type: 'Warning' });
     await plane.whenStatus('heir', failed('DiskInUse', `pod ${podName}`));

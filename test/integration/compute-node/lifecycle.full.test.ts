@@ -217,6 +217,8 @@ test('a VM on a claim moves and is resized once it is stopped, and is Lost witho
   });
   await expect(plane.kubectl('delete', `pvc/${name}`)).rejects.toThrow('the disk of a VM');
   await plane.kubectl('delete', 'validatingadmissionpolicybinding', 'holdfast-vm-claims');
+  // The volume would get a new claim.
+  await plane.kubectl('delete', 'pv', (await plane.get(`pvc/${name}`)).spec.volumeName, '--wait=false');
   await eventually('the claim is deleted', () => plane.kubectl('delete', `pvc/${name}`, '--wait=false'));
   await plane.kubectl('delete', `pod/${name}`, '--wait=false');
   await plane.whenStatus('claim', { phase: 'Lost', reason: 'DiskMissing' });

@@ -1,6 +1,12 @@
 /** The policies that refuse a deletion or warn of it, on a real API server without a controller. The tests depend on their order. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { DELETE_PROTECTION_LABEL, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
+import {
+  DELETE_PROTECTION_LABEL,
+  RECLAIM_POLICY_ANNOTATION,
+  SYSTEM_NAMESPACE,
+  USED_BY_LABEL,
+  VOLUME_RECORD_ANNOTATION,
+} from '../../../core/compute-node/names.ts';
 import { vmControllerObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { type Devstack, startDevstack } from '../../../tools/devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -104,8 +110,45 @@ test('only the deletion of a namespace warns, of exactly the claims that it eras
   await createVm('disks', 'data', { ...RETAIN, dataDisks: [{ name: 'data', claimName: 'data' }] });
   await cluster.apply({ ...computeNode('unplaced', ON_CLAIM), metadata: { namespace: 'disks', name: 'unplaced' } });
   expect(await warnedOf('computenodes --all -n disks')).toEqual([]);
-  await expect.poll(() => warnedOf('namespace disks')).toEqual(['claim', 'claim-retained', 'data', 'own-claim']);
+  await expect.poll(() => warnedOf('namespace disks')).toEqual(['data', 'own-claim']);
   expect(await dryRun('namespace disks')).toContain('namespace "disks" deleted');
+});
+
+test("the controller can only retain the volume of a VM's disk, and claim it again for its owner", async () => {
+  const create = (name: string, persistentVolumeReclaimPolicy: string) =>
+    cluster.apply({
+      ...{ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name } },
+      spec: {
+        ...{ capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/unused' } },
+        ...{ persistentVolumeReclaimPolicy, claimRef: { namespace: 'team', name } },
+      },
+    });
+  await Promise.all([create('vm-db', 'Delete'), create('vm-kept', 'Retain'), create('world', 'Delete')]);
+  const patch = (name: string, spec: object, annotations: object = {}) =>
+    cluster
+      .kubectl(
+        ...['patch', 'pv', name, '--as=system:serviceaccount:holdfast-system:holdfast', '--type=merge'],
+        `--patch=${JSON.stringify({ metadata: { annotations }, spec })}`,
+      )
+      .then(
+        () => 'allowed',
+        (error: Error) => (error.message.includes('may only retain') ? 'refused' : error.message),
+      );
+  const [RETAINS, DELETES] = [{ persistentVolumeReclaimPolicy: 'Retain' }, { persistentVolumeReclaimPolicy: 'Delete' }];
+  const marks = { [VOLUME_RECORD_ANNOTATION]: '{"owner":{"namespace":"team"}}', [RECLAIM_POLICY_ANNOTATION]: 'Delete' };
+  expect(await patch('world', RETAINS, marks)).toBe('refused');
+  expect(await patch('vm-kept', DELETES)).toBe('refused');
+  expect(await patch('vm-kept', {}, marks)).toBe('refused');
+  expect(await patch('vm-db', { claimRef: { namespace: SYSTEM_NAMESPACE } })).toBe('refused');
+  expect(await patch('vm-db', RETAINS, marks)).toBe('allowed');
+  expect(await patch('vm-db', { mountOptions: ['ro'] })).toBe('refused');
+  expect(await patch('vm-db', {}, { other: 'x' })).toBe('refused');
+  expect(await patch('vm-db', { claimRef: { namespace: 'other' } })).toBe('refused');
+  for (const namespace of [SYSTEM_NAMESPACE, 'team'])
+    expect(await patch('vm-db', { claimRef: { namespace } })).toBe('allowed');
+  expect(await patch('vm-db', DELETES, { [VOLUME_RECORD_ANNOTATION]: null, [RECLAIM_POLICY_ANNOTATION]: null })).toBe(
+    'allowed',
+  );
 });
 
 test('the policies pass the type check', async () => {

@@ -84,6 +84,14 @@ function createVm(cluster: Cluster, spec: object) {
   return api.create(types.computeNodes, vm);
 }
 
+/** For a script: always `db`, which it may delete. */
+const createWith =
+  (spec: object): Action =>
+  ({ api, isNamespaceTerminating }) =>
+    !isNamespaceTerminating &&
+    !api.find(types.computeNodes, { namespace: NAMESPACE, name: 'db' }) &&
+    describeVm(api.create(types.computeNodes, computeNode('db', { deletionPolicy: 'Retain', ...spec })));
+
 function describeVm({ metadata, spec }: ComputeNode) {
   const { root, dataDisks, deletionPolicy, recoveryPolicy, migration, cdrom } = spec;
   return `${metadata.name} ${JSON.stringify({ root, dataDisks, deletionPolicy, recoveryPolicy, migration, hasCd: cdrom && true })}`;
@@ -262,6 +270,28 @@ export const ACTIONS: Record<string, [number, Action]> = {
       // A script may delete it, so it must have no delete protection.
       return vm && describeVm(cluster.api.update(types.computeNodes, vm.metadata, { metadata: { labels: null } }));
     },
+  ],
+  'create a VM on a claim': [0, createWith({ root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } })],
+  'create a VM on its node': [0, createWith({ root: { storage: 'NodeLocal' } })],
+  'choose a disk': [
+    6,
+    onVm(
+      ({ status }) => status?.reason === 'DiskChoiceNeeded' || status?.reason === 'WaitingForDisk',
+      ({ api, world }, { metadata }) => {
+        const listed = api.list(types.computeDisks).filter(({ spec }) => spec.lastUsedBy?.name === metadata.name);
+        const choice = world.random.pick([...listed.map((each) => each.metadata.name), 'new']);
+        return api.update(types.computeNodes, metadata, {
+          metadata: { annotations: { [names.ROOT_DISK_ANNOTATION]: choice } },
+        });
+      },
+    ),
+  ],
+  'keep the namespace away': [0, (cluster) => Object.assign(cluster, { keepsNamespaceAway: true }).name],
+  'let the namespace return': [
+    0,
+    (cluster) =>
+      cluster.api.list(types.computeDisks).some(({ spec }) => spec.reason === 'NamespaceGone' && spec.sizeMiB) &&
+      Object.assign(cluster, { keepsNamespaceAway: false }).name,
   ],
   write: [
     4,

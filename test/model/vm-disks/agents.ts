@@ -13,7 +13,7 @@ import {
 } from '../../../core/compute-node/protocol.ts';
 import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
+import { computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import {
   BEHAVIOR_LABEL,
   simulateSnapshot,
@@ -21,7 +21,7 @@ import {
 } from '../../integration/compute-node/simulated-transfer.ts';
 import type { Cluster, Machine } from './cluster.ts';
 import { recordPower } from './fences.ts';
-import { checkBoot, checkDevices, destroy } from './invariants.ts';
+import { checkBoot, checkDevices, describe, destroy } from './invariants.ts';
 import type { Volume, World } from './world.ts';
 
 export const readAnnotation = <T>({ metadata }: Pod, key: string): T | undefined =>
@@ -77,6 +77,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     uuid,
     network,
     diskAliases: aliases,
+    diskOrigin,
     requireDisk,
     cdrom,
   } = readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!;
@@ -86,11 +87,17 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
   checkDevices(world, vm.metadata.name, readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!);
   const volume = mount(cluster, pod);
   const guest = world.guestOf(vm);
-  Object.assign(volume, { guest, takenBy: undefined, owner: { namespace, name, uuid, mac: network.mac, aliases } });
+  const config = api.get(secrets, pod.metadata).data![names.GUEST_CONFIG_KEY]!;
+  const owner = { namespace: JSON.parse(atob(config)).namespace, name, uuid, mac: network.mac, aliases, ...diskOrigin };
+  if (owner.namespace === names.SYSTEM_NAMESPACE)
+    world.violate(`${describe(volume)} now belongs to ${owner.namespace}`);
+  Object.assign(volume, { guest, takenBy: undefined, owner });
+  if (vm.spec.image) volume.image = JSON.stringify({ ...vm.spec.image, backup: undefined });
   if (!isMover(vm)) volume.isNamed = false;
   if (request === undefined) return;
   if (isMover(vm) && request.state === 'Running') world.violate(`${vm.metadata.name} boots a kept disk`);
-  if (isMover(vm) && volume.transfer?.state === 'accepted') world.seen.push('a kept disk moved');
+  if (isMover(vm) && volume.transfer?.state === 'accepted')
+    world.seen.push(namespace === owner.namespace ? 'a kept disk moved' : "a deleted namespace's disk moved");
   if (request.transfer) transfer(world, volume, request.transfer, labels?.[BEHAVIOR_LABEL]);
   const hasDisk = volume.data === undefined ? !requireDisk && !request.transfer : !volume.transfer?.hasYielded;
   const isRunning = hasDisk && request.state === 'Running';
@@ -145,9 +152,9 @@ function transfer(world: World, volume: Volume, request: TransferRequest, behavi
   volume.transfer = { ...report, hasYielded: report.state === 'yielded' && request.mode !== 'Copy' };
   if (report.state === before) return;
   if (report.state === 'yielded')
-    world.sent.set(request.id, { data: volume.data!, bootCount: volume.bootCount, at: '' });
+    world.sent.set(request.id, { data: volume.data!, bootCount: volume.bootCount, at: '', image: volume.image });
   if (report.state !== 'accepted') return;
-  const { data, bootCount } = world.sent.get(request.id)!;
-  Object.assign(volume, { data, bootCount });
+  const { data, bootCount, image } = world.sent.get(request.id)!;
+  Object.assign(volume, { data, bootCount, image });
   world.seen.push('a disk moved');
 }

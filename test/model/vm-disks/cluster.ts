@@ -10,7 +10,13 @@ import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { CORDON_TAINT } from '../../../core/well-known-keys.ts';
 import { type ComputeNode, computeNodeSpecSchema } from '../../../crds/compute/compute-node.ts';
-import type { ConditionStatus, KubernetesObject, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import type {
+  ConditionStatus,
+  KubernetesObject,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+} from '../../../crds/kubernetes.ts';
 import * as types from '../../../kubernetes/resource-types.ts';
 import { nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
 import { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
@@ -19,7 +25,7 @@ import { Controller } from './controller.ts';
 import { Copies } from './copies.ts';
 import { checkReboot, evict } from './drains.ts';
 import { checkDeparture, checkProgress } from './fences.ts';
-import { destroy, type Loss } from './invariants.ts';
+import { checkFirstDisk, destroy, type Loss } from './invariants.ts';
 import { runResticPod } from './restic.ts';
 import type { Guest, Volume, World } from './world.ts';
 
@@ -65,6 +71,8 @@ export class Cluster {
   /** The node of each claim whose volume no other node reaches. */
   readonly localClaims = new Map<string, string>();
   hasTakenOver = false;
+  /** The namespace stays terminating. */
+  keepsNamespaceAway = false;
   /** No node has room for another VM. */
   isFull = false;
 
@@ -80,6 +88,10 @@ export class Cluster {
       onVmWritten: (before, after) => {
         const { placement } = after.status ?? {};
         if (placement) world.guestOf(after).root = diskName(rootDiskOf(after, placement));
+        if (placement && !before.status?.placement) checkFirstDisk(this, after);
+        const taken =
+          placement?.state === 'Bound' && after.spec.image && after.status?.diskOrigin && this.volumeOf(after);
+        if (taken && before.status?.placement?.state === 'Reserved') taken.guest = world.guestOf(after);
         checkDeparture(this, before, after);
         checkReboot(this, before, after);
       },
@@ -198,6 +210,7 @@ export class Cluster {
   async tick() {
     for (const pod of this.api.list(types.pods)) if (this.world.random.chance(0.8)) await this.#advancePod(pod);
     for (const claim of this.api.list(types.persistentVolumeClaims)) this.#advanceClaim(claim);
+    for (const volume of this.api.list(types.persistentVolumes)) this.#reclaim(volume);
     for (const machine of this.machines.values()) {
       if (!machine.isDead) reportNode(this, machine);
       evict(this, machine);
@@ -223,7 +236,7 @@ export class Cluster {
   #run(pod: Pod) {
     const { namespace, labels } = pod.metadata;
     if (labels?.[names.HOLD_LABEL] !== undefined) return;
-    if (namespace === names.SYSTEM_NAMESPACE) return runCleanup(this, pod);
+    if (namespace === names.SYSTEM_NAMESPACE && labels?.[names.NAME_LABEL] === undefined) return runCleanup(this, pod);
     const isRestic = labels?.[REPOSITORY_LABEL] !== undefined;
     const isVm = !isRestic && labels?.[BACKUP_LABEL] === undefined;
     if (pod.status?.phase === 'Running')
@@ -241,27 +254,51 @@ export class Cluster {
         !isDead && !isFenced && (!drain || toleratesCordon) && (targetNodeOf(pod) ?? name) === name,
     );
     const nodeName = this.world.random.pick(fitting)?.name;
+    // The scheduler binds a pod's claims first.
+    if (nodeName) for (const claim of this.api.list(types.persistentVolumeClaims)) this.#advanceClaim(claim);
     const conditions = [{ type: 'PodScheduled', status: nodeName ? 'True' : 'False', message: 'No node fits' }];
     this.api.update(types.pods, pod.metadata, { spec: { nodeName }, status: { phase: 'Pending', conditions } });
   }
 
-  #advanceClaim({ metadata, spec }: PersistentVolumeClaim) {
-    const { api, world } = this;
-    const { name, uid: volumeName = '', deletionTimestamp } = metadata;
+  #advanceClaim({ metadata, spec, status: before }: PersistentVolumeClaim) {
+    const { api } = this;
+    const { namespace, name, uid = '', deletionTimestamp } = metadata;
+    const { volumeName = uid } = spec ?? {};
     if (spec?.volumeName === undefined) {
       const node = this.localClaims.get(name);
       const matchFields = [{ key: 'metadata.name', operator: 'In' as const, values: [node!] }];
       const nodeAffinity = node === undefined ? undefined : { required: { nodeSelectorTerms: [{ matchFields }] } };
-      api.create(types.persistentVolumes, { metadata: { name: volumeName }, spec: { nodeAffinity } });
+      const capacity = spec?.resources?.requests;
+      api.create(types.persistentVolumes, {
+        metadata: { name: volumeName },
+        spec: { nodeAffinity, capacity, claimRef: { namespace, name }, persistentVolumeReclaimPolicy: 'Delete' },
+      });
+    }
+    const volume = api.find(types.persistentVolumes, { name: volumeName });
+    const { claimRef } = volume?.spec ?? {};
+    if (volume && before?.phase !== 'Bound' && claimRef?.namespace === namespace && claimRef?.uid === undefined) {
+      api.update(types.persistentVolumes, volume.metadata, { spec: { claimRef: { uid } }, status: { phase: 'Bound' } });
       const status = { phase: 'Bound', capacity: spec?.resources?.requests };
       const finalizers = ['kubernetes.io/pvc-protection'];
       api.update(types.persistentVolumeClaims, metadata, { metadata: { finalizers }, spec: { volumeName }, status });
+      if (spec?.volumeName !== undefined) this.world.seen.push('a volume got a new claim');
     }
-    const isMounted = () => api.list(types.pods).some((pod) => listMountedDisks(pod).includes(`${NAMESPACE}/${name}`));
+    const isMounted = () => api.list(types.pods).some((pod) => listMountedDisks(pod).includes(`${namespace}/${name}`));
     if (deletionTimestamp === undefined || isMounted()) return;
     api.update(types.persistentVolumeClaims, metadata, { metadata: { finalizers: null } });
+  }
+
+  #reclaim({ metadata, spec, status }: PersistentVolume) {
+    const { api, world } = this;
+    const { namespace, name = '', uid } = spec?.claimRef ?? {};
+    if (uid === undefined || api.find(types.persistentVolumeClaims, { namespace, name })?.metadata.uid === uid) return;
+    if (status?.phase !== 'Released') api.update(types.persistentVolumes, metadata, { status: { phase: 'Released' } });
+    if (spec?.persistentVolumeReclaimPolicy === 'Retain') return;
+    api.delete(types.persistentVolumes, metadata);
     const volume = world.listVolumes(this.name).find((each) => each.name === name);
-    if (volume) destroy(this, volume, this.isNamespaceTerminating ? 'deleted with its namespace' : undefined);
+    const isUsers = !name.startsWith('vm-');
+    if (volume)
+      destroy(this, volume, this.isNamespaceTerminating && isUsers ? 'deleted with its namespace' : undefined);
   }
 
   /** Once the namespace is gone, GitOps creates it again, without the VMs. */
@@ -272,7 +309,7 @@ export class Cluster {
         this.api.list(type, { namespace: NAMESPACE }).map((each: KubernetesObject) => ({ type, each })),
       );
     for (const { type, each } of contents) this.api.delete(type, each.metadata);
-    if (contents.length > 0) return;
+    if (contents.length > 0 || this.keepsNamespaceAway) return;
     this.api.update(types.namespaces, { name: NAMESPACE }, { metadata: { finalizers: null } });
     this.hasTakenOver = false;
     this.#applyManifests();

@@ -201,6 +201,7 @@ function createPorts(
     cache,
     client,
     provider: new QemuProvider(client, cache),
+    providerWith: (other: VmPorts['client']) => new QemuProvider(other, cache),
     backups: new ClusterBackups(client, cache),
     restic: new ResticPods(client, cache),
     isFresh: () => true,

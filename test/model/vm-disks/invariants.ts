@@ -1,6 +1,7 @@
 /** Judges each copy that goes, and each disk that a guest boots from. Nothing here asks the product what is allowed. */
 import { hasNoDiskYet } from '../../../core/compute-node/disks/disk.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
+import { ROOT_DISK_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { erasePodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
@@ -12,7 +13,7 @@ import type { Guest, Snapshot, Volume, World } from './world.ts';
 /** Each way in which the last copy of a disk may go, and the reasons of the events that tell of it. */
 export const LOSSES = {
   'deleted with its VM': ['DiskDeleted'],
-  // A terminating namespace accepts no event. An admission policy warns the person instead.
+  // Only a claim of the user. A terminating namespace accepts no event. An admission policy warns the person instead.
   'deleted with its namespace': [],
   'its ComputeDisk was deleted': ['DiskErased'],
   'its node died': ['NodeUnreachable', 'DeletionBlocked', 'DiskLost'],
@@ -117,6 +118,33 @@ export function checkBoot(world: World, guest: Guest, volume: Volume) {
   if (promised) world.seen.push('a guest got its replaced disk back');
   if (isAskedFor) returnsTo.clear();
   guest.promised = undefined;
+}
+
+/** For the first placement of a VM. It gets a new disk only if that was asked for, or no VM of its name has left one. */
+export function checkFirstDisk(cluster: Cluster, vm: ComputeNode) {
+  const { world } = cluster;
+  const { metadata, spec, status } = vm;
+  if ((spec.root.disk ?? spec.root.claimName ?? spec.image?.backup) !== undefined) return;
+  const choice = metadata.annotations?.[ROOT_DISK_ANNOTATION];
+  const [guest, volume] = [world.guestOf(vm), cluster.volumeOf(vm)];
+  const kept = world
+    .listVolumes(cluster.name)
+    .filter((each) => each.owner?.name === metadata.name && !each.name.startsWith('claim-'))
+    .filter(
+      (each) => isLastCopy(world, each) && !isDiscarded(each) && each.takenBy === undefined && each.bootCount > 0,
+    );
+  const wantsNew = choice === undefined ? spec.deletionPolicy === 'Delete' : choice === 'new';
+  if (volume?.data === undefined) {
+    if (!wantsNew && kept.length > 0) world.violate(`${metadata.name} gets a new disk beside ${describe(kept[0]!)}`);
+    return;
+  }
+  const isOnly = kept.every((each) => each === volume) && volume.image === JSON.stringify(spec.image);
+  if (wantsNew || volume.owner?.name !== metadata.name || (choice === undefined ? !isOnly : choice !== volume.name))
+    world.violate(`${metadata.name} takes ${describe(volume)} unasked`);
+  if (status?.uuid !== volume.owner?.uuid || status?.mac !== volume.owner?.mac)
+    world.violate(`${metadata.name} does not get the identity of ${describe(volume)}`);
+  guest.data = volume.data;
+  world.seen.push(choice === undefined ? 'a VM got its disk back' : 'a VM got the disk that was chosen');
 }
 
 export function checkRecovery(world: World, { data, returnsTo, promised }: Guest, snapshot: Snapshot) {

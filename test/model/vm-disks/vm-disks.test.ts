@@ -40,11 +40,25 @@ const SCRIPTS = [
   },
 ];
 
+const [ON_NODE, ON_CLAIM] = ['create a VM on its node', 'create a VM on a claim'];
+const DELETE_NAMESPACE = ['write', 'keep the namespace away', 'delete the namespace'];
+
+/** These begin without a VM. */
+const RETURNS = [
+  { name: 'its node', actions: [ON_NODE, 'write', 'delete a VM', ON_NODE, 'write'], situations: [] },
+  {
+    name: 'a claim of a deleted namespace',
+    actions: [ON_CLAIM, ...DELETE_NAMESPACE, 'let the namespace return', ON_CLAIM, 'write'],
+    situations: ['a volume got a new claim'],
+  },
+];
+
 /** Seeds 1 to 16, which every gate plays, reach all of these. */
 const DISK_SITUATIONS = [
   ...Object.keys(ACTIONS).filter((name) => ACTIONS[name]![0] > 0 && !FENCE_ACTIONS.includes(name)),
   ...Object.keys(LOSSES),
   ...DRAIN_SITUATIONS,
+  ...['a VM got its disk back', 'a VM got the disk that was chosen'],
   ...['a disk moved', 'a disk was restored', 'a disk was restored elsewhere'],
   ...['a backup expired', 'a backup expired after a takeover'],
   ...['a restore in place succeeded', 'a restore in place met damage', 'a guest got its replaced disk back'],
@@ -79,6 +93,18 @@ test.for(SCRIPTS)('the promises hold if $name', async ({ actions, situations }) 
   const { violations, trace, seen } = await simulate(1, ['create a VM that stays', 'write', ...actions]);
   expect(violations, trace.join('\n')).toEqual([]);
   expect(seen, trace.join('\n')).toEqual(expect.arrayContaining(situations));
+});
+
+test.for(RETURNS)('a VM that is created again gets its disk back from $name', async ({ actions, situations }) => {
+  const { violations, trace, seen } = await simulate(1, actions);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen, trace.join('\n')).toEqual(expect.arrayContaining([...situations, 'a VM got its disk back']));
+});
+
+test("a drain takes a deleted namespace's disk along", async () => {
+  const { violations, trace, seen } = await simulate(1, [ON_NODE, ...DELETE_NAMESPACE, ...REMOVAL]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen, trace.join('\n')).toContain("a deleted namespace's disk moved");
 });
 
 test('a VM leaves a fenced node by itself exactly if it keeps its disks, and never runs twice', () =>

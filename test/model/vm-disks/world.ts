@@ -39,6 +39,8 @@ export interface Volume {
   node?: string;
   data?: Data;
   guest?: Guest;
+  /** The `spec.image` of the last VM that asked for one. */
+  image?: string;
   /** The VM that named the disk before its erasure began. */
   takenBy?: Guest;
   /** A person has deleted its ComputeDisk, and no VM has used it since. */
@@ -63,7 +65,7 @@ export class World {
   readonly volumes = new Set<Volume>();
   readonly bucket = new Map<string, Snapshot>();
   /** What a VM's agent has sent to a migration's target or a backup's pod, by the ID of the transfer. */
-  readonly sent = new Map<string, { data: Data; bootCount: number; at: string }>();
+  readonly sent = new Map<string, { data: Data; bootCount: number; at: string; image?: string }>();
   readonly events: (EventNote & { cluster: string; isDropped: boolean })[] = [];
   /** Each returns a violation. They run at the end, when every event has had time to appear. */
   readonly finalChecks: (() => string | undefined)[] = [];

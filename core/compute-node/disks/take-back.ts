@@ -1,0 +1,94 @@
+/** Decides whether a new VM takes a disk that an earlier VM of its name has left, gets a new one, or waits. */
+import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { truncateList } from '../../util/truncate.ts';
+import { ROOT_DISK_ANNOTATION } from '../names.ts';
+import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
+import { isMover } from './mover.ts';
+import { identifyImage } from './owner.ts';
+
+/** A disk whose last VM had the new one's namespace and name. It has a `disk`, a ComputeDisk, or both. */
+export interface EarlierDisk {
+  name: string;
+  /** As its node or its claim reports it. */
+  disk?: Disk;
+  listed?: ComputeDisk;
+  holder?: ComputeNode;
+}
+
+export const WAITING_FOR_DISK = 'WaitingForDisk';
+const NEW = 'new';
+const MAX_NAMED = 4;
+
+export const choiceOf = ({ metadata }: ComputeNode): string | undefined => metadata.annotations?.[ROOT_DISK_ANNOTATION];
+
+/** False if the VM has said which data it wants. */
+export function looksForKeptDisk(vm: ComputeNode): boolean {
+  const { spec, status } = vm;
+  if (status?.placement !== undefined || usesExistingDisk(vm) || spec.image?.backup !== undefined) return false;
+  return choiceOf(vm) === undefined ? spec.deletionPolicy !== 'Delete' : choiceOf(vm) !== NEW;
+}
+
+/** Undefined means a new disk. `unreported` names a node or a cluster that is about to report its disks. */
+export function chooseKeptDisk(
+  vm: ComputeNode,
+  all: readonly EarlierDisk[],
+  unreported?: string,
+): Disk | DiskRejection | undefined {
+  const choice = choiceOf(vm);
+  const reject = (reason: DiskRejection['reason'], problem: string): DiskRejection => ({
+    reason,
+    message: `${problem}. ${explainChoice(vm, all)}`,
+  });
+  if (unreported !== undefined) return reject(WAITING_FOR_DISK, `${unreported} has not reported its kept disks yet`);
+  const disks = all.filter(({ name }) => (choice ?? name) === name);
+  for (const each of disks) {
+    const wait = explainWait(vm, each);
+    if (wait !== undefined) return reject(WAITING_FOR_DISK, `The kept disk ${each.name} ${wait}`);
+  }
+  const [only, second] = disks;
+  if (only === undefined)
+    return choice === undefined
+      ? undefined
+      : reject(
+          'DiskChoiceNeeded',
+          `${ROOT_DISK_ANNOTATION}: no VM of this name has left a disk "${choice.slice(0, 253)}"`,
+        );
+  // Copies that share a name are told apart by `spec.placement`.
+  if (second !== undefined && choice === undefined)
+    return reject('DiskChoiceNeeded', `Earlier VMs of this name have left ${disks.length} disks`);
+  const problem = explainUnusable(only) ?? (choice === undefined ? explainDifference(vm, only) : undefined);
+  return problem === undefined ? only.disk : reject('DiskChoiceNeeded', `The kept disk ${only.name} ${problem}`);
+}
+
+/** A node goes on reporting a disk that was just erased or moved, but such a disk gets no ComputeDisk. */
+function explainWait(vm: ComputeNode, { disk, listed, holder }: EarlierDisk): string | undefined {
+  if (holder !== undefined)
+    return isMover(holder) ? 'is moving to another node' : `is in use by ${describeHolder(holder, vm)}`;
+  if (listed === undefined) return 'has no ComputeDisk yet';
+  const { state, reason, node, cluster } = listed.spec;
+  if (isTerminating(listed)) return 'has a ComputeDisk that is being deleted';
+  const isReturning = reason === 'NamespaceGone';
+  if (state !== 'Retained' && !isReturning) return undefined;
+  if (disk !== undefined && !disk.isOffline) return isReturning ? 'is returning to this namespace' : undefined;
+  return `is not reported by ${node === undefined ? '' : `node ${node} of `}cluster ${cluster} now`;
+}
+
+const explainUnusable = ({ listed }: EarlierDisk): string | undefined =>
+  listed?.spec.state === 'Retained' ? undefined : `is ${listed?.spec.state}: ${listed?.spec.reason}`;
+
+function explainDifference(vm: ComputeNode, { disk }: EarlierDisk): string | undefined {
+  const { image, uuid } = disk?.owner ?? {};
+  if (image === undefined) return 'has no record of its image';
+  if (image !== identifyImage(vm.spec.image)) return 'is from another image than spec.image';
+  return (vm.spec.uuid ?? uuid) === uuid ? undefined : 'has another UUID than spec.uuid';
+}
+
+function explainChoice({ metadata: { namespace, name } }: ComputeNode, disks: readonly EarlierDisk[]): string {
+  const command = `kubectl annotate computenode ${name} -n ${namespace} --overwrite ${ROOT_DISK_ANNOTATION}=`;
+  const usable = disks.filter((each) => each.listed?.spec.state === 'Retained').map((each) => each.name);
+  if (usable.length === 0) return `For a new disk from spec.image, run: ${command}${NEW}`;
+  const names = truncateList([...new Set(usable)].sort(), MAX_NAMED);
+  return `To choose, run: ${command}DISK. DISK is "${NEW}" for a new disk from spec.image, or one of: ${names}. See holdfast get disks`;
+}
