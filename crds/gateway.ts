@@ -30,7 +30,8 @@ export interface EndpointSlice extends KubernetesObject {
 
 export interface DisruptionBudget extends KubernetesObject, Ownership {
   kind: 'PodDisruptionBudget';
-  spec?: { selector?: LabelSelector; minAvailable?: number | string };
+  spec?: { selector?: LabelSelector; minAvailable?: number | string; maxUnavailable?: number | string };
+  status?: { expectedPods?: number; disruptedPods?: Record<string, string> };
 }
 
 export interface ObjectReference {

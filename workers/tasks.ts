@@ -160,6 +160,16 @@ export const TASKS = {
     file: 'compute-node/node-holds.ts',
     writes: 'the pods and the PodDisruptionBudget that make a drain wait for VM disks',
   },
+  'vm-tolerations': {
+    runsOn: 'leader',
+    file: 'compute-node/tolerations.ts',
+    writes: "the NoExecute tolerations of VM pods and the trial Temporal, which it deletes after its node's last VM",
+  },
+  'outage-drains': {
+    runsOn: 'leader',
+    file: 'compute-node/outage-drains.ts',
+    writes: "without Temporal: a VM's condition `DrainBlocked`",
+  },
   'claim-erasure': {
     runsOn: 'leader',
     file: 'compute-node/discarded-claims.ts',

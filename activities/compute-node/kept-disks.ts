@@ -7,6 +7,7 @@ import { isMover, NO_OWNER, ownerNamespaceOf } from '../../core/compute-node/dis
 import { recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
+import { userTolerations } from '../../core/compute-node/pod/vm-pod.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
@@ -142,10 +143,19 @@ function describe(
   return {
     ...{ disk, cluster, listedIn, node, mover },
     listed: listed?.spec.cluster === cluster && listed.spec.node === directoryNode ? listed : undefined,
-    nodeState: node === undefined ? undefined : toNodeState(cache.describeNode(node)),
+    nodeState:
+      node === undefined
+        ? undefined
+        : toNodeState(cache.describeNode(node, listReservingTolerations(ports, cache, node))),
     isNodeShortOfSpace: directoryNode !== undefined && cache.runtimeOf(directoryNode)?.isShortOfSpace,
     problem: findProblem(disk, ownNamespace !== undefined, pod),
   };
+}
+
+/** A kept disk has no tolerations. A NoExecute taint that any VM tolerates reserves the node, and so moves no such disk. */
+export function listReservingTolerations({ computeNodes }: DiskPorts, cache: ClusterCache, node: string): object[] {
+  if (cache.describeNode(node, []).drainingTaints === undefined) return [];
+  return computeNodes.list().flatMap((vm) => (isMover(vm) ? [] : userTolerations(vm)));
 }
 
 function recallUnreported(cache: ClusterCache, object: ComputeDisk): KeptDisk | undefined {

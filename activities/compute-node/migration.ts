@@ -1,6 +1,7 @@
 /** Carries out the steps of a migration. */
 
 import { randomUUID } from 'node:crypto';
+import type { Cause } from '../../core/cause.ts';
 import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-node.ts';
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { chooseDiskOutcome, keepsDisk } from '../../core/compute-node/disks/release.ts';
@@ -23,6 +24,7 @@ import type { Allocation } from '../../crds/compute/allocation.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
 import { StepError } from '../step-runner.ts';
 import { listBackupsOf } from './backup/indexes.ts';
+import { readBudgetBlocker } from './budgets.ts';
 import { secretReaderOf } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
 import { COPY_BEFORE_MOVE, reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
@@ -44,7 +46,7 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
   });
   const result = placeTarget(stored, instance, migration, readInput);
   if ('reason' in result) {
-    if (migration.cause !== 'Command' || result === TOO_MANY_MIGRATIONS) throw new StepError(result);
+    if (migration.cause !== 'Command' || result === TOO_MANY_MIGRATIONS) return wait(ports, stored, result);
     await writeStatus(ports, stored, {
       ...stored.status,
       migration: fail(withCause(migration, result), {}, ports.nowMs()),
@@ -52,8 +54,20 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
     return;
   }
   const { attempt, allocation, candidates } = result;
+  const askBudgets = (): Cause | undefined => readBudgetBlocker(ports, stored, instance, attempt.mode);
+  const blocker = askBudgets();
+  if (blocker !== undefined) return wait(ports, stored, blocker);
   const vm = await writeStatus(ports, stored, { ...stored.status, candidates, proposedPlacement: allocation });
-  if (!(await confirm(ports, vm, allocation, () => readInput(attempt)))) return;
+  if (
+    !(await confirm(
+      ports,
+      vm,
+      allocation,
+      () => readInput(attempt),
+      () => askBudgets() === undefined,
+    ))
+  )
+    return;
   const nowMs = ports.nowMs();
   await writeStatus(ports, vm, {
     ...vm.status,
@@ -65,6 +79,12 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
       ...describeTarget(stored, allocation, new Date(nowMs).toISOString()),
     },
   });
+}
+
+/** The proposal of an interrupted attempt would count against the budgets of other VMs, which this one may wait for. */
+async function wait(ports: VmPorts, vm: PlacedVm, cause: Cause): Promise<never> {
+  await writeStatus(ports, vm, { ...vm.status, proposedPlacement: undefined });
+  throw new StepError(cause);
 }
 
 function describeTarget(vm: PlacedVm, allocation: Allocation, placedAt: string): Partial<Migration> {

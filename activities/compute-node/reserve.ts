@@ -77,14 +77,15 @@ export async function reserveChange(ports: VmPorts, stored: PlacedVm, allocation
     await writeStatus(ports, vm, { ...vm.status, proposedPlacement: undefined, nextPlacement: allocation });
 }
 
-/** Withdraws the stored proposal, and returns false, unless it still fits. */
+/** Withdraws the stored proposal, and returns false, unless it still fits and `isAllowed`. */
 export async function confirm(
   ports: VmPorts,
   vm: Vm,
   proposal: Allocation,
   readInput: () => PlacementInput,
+  isAllowed = (): boolean => true,
 ): Promise<boolean> {
-  if ((await hasEarlierWrites(ports, vm)) && stillFits(readInput(), proposal)) return true;
+  if ((await hasEarlierWrites(ports, vm)) && stillFits(readInput(), proposal) && isAllowed()) return true;
   await writeStatus(ports, vm, { ...vm.status, proposedPlacement: undefined });
   await delay(randomInt(MAX_JITTER_MS));
   return false;

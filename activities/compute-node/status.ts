@@ -4,6 +4,7 @@ import type { Cause } from '../../core/cause.ts';
 import { hasOwnEvent } from '../../core/compute-node/attention.ts';
 import { isCrash, isNewFailure } from '../../core/compute-node/event-actions.ts';
 import { deservesInterruptionEvent } from '../../core/compute-node/interruption.ts';
+import { WAITING_FOR_BUDGET } from '../../core/compute-node/migration/budgets.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import { DELETION_BLOCKED } from '../../core/compute-node/phase.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
@@ -54,7 +55,7 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
       message: message ?? `The VM is ${phase}`,
       action: isFailure ? FAIL_ACTION : undefined,
     });
-  const isWaitingForTurn = stepError?.reason === TOO_MANY_MIGRATIONS.reason;
+  const isWaitingForTurn = stepError?.reason === TOO_MANY_MIGRATIONS.reason || stepError?.reason === WAITING_FOR_BUDGET;
   if (
     stepError !== undefined &&
     !isWaitingForTurn &&

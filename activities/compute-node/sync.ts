@@ -1,6 +1,7 @@
 /** Observes a ComputeNode, stores its status and returns its next step. */
 
 import { matchesSpec } from '../../core/compute-node/machine-change.ts';
+import { asksToReboot } from '../../core/compute-node/migration/budgets.ts';
 import {
   type Instance,
   isPlaced,
@@ -20,6 +21,7 @@ import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { stampStepError } from '../step-runner.ts';
 import { readBackups, readCachedBackups } from './backup/vm-backups.ts';
+import { readBudgetBlocker } from './budgets.ts';
 import type { ClusterConnection } from './clusters/connection.ts';
 import { readChangeInput, readLeftovers } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
@@ -101,13 +103,14 @@ export function observeCached(ports: VmPorts, vm: ComputeNode): VmObservation {
 
 /** Whether a change fits is observed and not retried, so a blocked one adds nothing to the history while it waits. */
 function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): VmObservation {
-  const { placement } = vm.status;
+  const { placement, migration } = vm.status;
   const canTell = instance.runtime !== undefined && instance.node === 'Ready';
   const change =
     canTell && !matchesSpec(vm, placement) ? placeChange(readChangeInput(ports, vm, placement)) : undefined;
   return {
     ...instance,
     change,
+    budgetBlocker: asksToReboot(migration) ? readBudgetBlocker(ports, vm, instance, 'Restart') : undefined,
     leftovers: readLeftovers(ports, vm),
     source: readRestoreSource(ports, vm),
   };

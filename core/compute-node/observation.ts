@@ -5,7 +5,7 @@ import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Pod, Taint } from '../../crds/kubernetes.ts';
 import type { Cause } from '../cause.ts';
 import type { DrainDeadline } from '../pods/drain-cap.ts';
 import type { ResticPod } from '../restic/outcome.ts';
@@ -31,6 +31,8 @@ export interface Instance {
   isBeingRemoved?: boolean;
   /** The node is not only cordoned: its pods are being evicted, or it is being removed. */
   isDrained?: boolean;
+  /** The NoExecute taints that the VM does not tolerate. They count as a cordon and a drain. */
+  drainingTaints?: Taint[];
   drainDeadline?: DrainDeadline;
   /** The node is gone, or is not ready and has the out-of-service taint. */
   isFenced?: boolean;
@@ -49,6 +51,8 @@ export interface Instance {
   claims?: VolumeClaim[];
   /** True if the PodDisruptionBudget is known to be missing or edited. */
   lacksBudget?: boolean;
+  /** Why the user's PodDisruptionBudgets do not allow the reboot of a migration that has begun. */
+  budgetBlocker?: Cause;
   /** If the spec differs from the placement: its allocation on the same node, or why there is none. Absent if unknown. */
   change?: Allocation | Cause;
   /** The observation of `status.migration.peer`. */

@@ -62,7 +62,7 @@ export function metadataPatch(
   vm: PlacedVm,
   instance: Pick<
     Instance,
-    'pod' | 'agent' | 'claims' | 'isBeingRemoved' | 'isDrained' | 'drainDeadline' | 'peer' | 'backups'
+    'pod' | 'agent' | 'claims' | 'isBeingRemoved' | 'isDrained' | 'drainDeadline' | 'peer' | 'backups' | 'budgetBlocker'
   >,
 ): PodPatch | undefined {
   const { pod, agent } = instance;

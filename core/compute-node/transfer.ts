@@ -33,6 +33,8 @@ export interface TransferRequest {
   isMemoryStale?: boolean;
   /** If this live migration fails, the guest is rebooted, so a longer pause does less harm. */
   isLastLiveAttempt?: boolean;
+  /** For the source of a `Restart`: keep the guest running once the disk is copied, and report `awaitsReboot`. */
+  holdsReboot?: boolean;
   /** For the target: the source's node will not wait for long, so a download of the CD must not delay the move. */
   isUrgent?: boolean;
   /**
@@ -78,6 +80,8 @@ export interface TransferReport {
   targetKey?: string;
   /** Only the source. Each change costs a status write and events in a workflow history. */
   progress?: TransferProgress;
+  /** Only the source. It would shut the guest down now, but for `holdsReboot`. */
+  awaitsReboot?: boolean;
   /** True while the agent reads the disk for `check`. */
   isChecking?: boolean;
   /** Only the target, once it has read the disk back. If that has failed, it reports a `reason` instead. */

@@ -6,6 +6,7 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 
 /** Of the Service, and of the StatefulSet or Deployment. */
 export const TEMPORAL_NAME = 'holdfast-temporal';
+export const TRIAL_POD: string = `${TEMPORAL_NAME}-0`;
 export const AUTHORITY_SECRET = 'holdfast-temporal-ca';
 export const SERVER_SECRET = 'holdfast-temporal-server';
 export const CLIENT_SECRET = 'holdfast-temporal-client';

@@ -3,6 +3,7 @@
 import { COPY_LABEL } from '../../core/config-maps/copies.ts';
 import { SECRET_COPY_PREFIX } from '../../core/deletion/secret-copy.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
+import { TRIAL_POD } from '../../core/installation/temporal-pods.ts';
 import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { SERVICE_KIND_LABEL } from '../../core/pods/own-service.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
@@ -66,6 +67,9 @@ const ONLY_RESTARTS = [
 const IS_GIVEN = `${OWNING_LABELS}.exists(key, key in oldObject.metadata.?labels.orValue({}))`;
 const HAS_OTHER_CONTROLLER = `oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) && !(owner.apiVersion.split("/")[0] in ["${API_GROUP}", "${COMPUTE_GROUP}"]))`;
 
+/** See workers/compute-node/tolerations.ts. */
+const TOLERATES_FOR_VMS = `request.namespace == OWN_NAMESPACE && request.name == "${TRIAL_POD}" && ${differOnlyIn('spec', 'key == "tolerations"')}`;
+
 /** What each write of these resources must meet. */
 const LIMITS: [resources: readonly string[], expression: string][] = [
   [['statefulsets', HOOK_TEMPLATE.plural, PLAYER_GUARD.plural], `${keeps('spec')} && ${OWN_METADATA}`],
@@ -76,7 +80,10 @@ const LIMITS: [resources: readonly string[], expression: string][] = [
   // A canary sizes, labels and adopts them.
   [['replicasets'], keeps('spec.?template')],
   // A hook may change any label or annotation of a pod.
-  [['pods'], `!${HAS_OTHER_CONTROLLER} || ${keeps('spec', 'metadata.?ownerReferences')}`],
+  [
+    ['pods'],
+    `!${HAS_OTHER_CONTROLLER} || ${keeps('metadata.?ownerReferences')} && (${keeps('spec')} || ${TOLERATES_FOR_VMS})`,
+  ],
   [
     ['services', 'configmaps'],
     `${IS_GIVEN} || object != null && ${keeps('data', 'binaryData')} && ${UNPINS} && ${OWN_METADATA}`,

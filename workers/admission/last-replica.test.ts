@@ -1,11 +1,14 @@
 import { expect, test, vi } from 'vitest';
 import { RECOVERY_MS } from '../../core/admission/drains.ts';
+import { PROTECTED_LABEL } from '../../core/compute-node/names.ts';
+import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
 import { COMPONENT_LABEL } from '../../crds/api.ts';
 import { createClocks } from '../../kubernetes/clocks.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 
 const namespace = 'holdfast-system';
+const NODE = { metadata: { name: 'node' }, spec: { unschedulable: true } };
 const aServer = (name: string, status: object, component = 'admission') => ({
   metadata: {
     name,
@@ -21,8 +24,7 @@ const aServer = (name: string, status: object, component = 'admission') => ({
 test('the last server outlasts the first evictions of each drain, and then deletes itself', async () => {
   const last = aServer('holdfast-admission-a', { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] });
   const client = {
-    get: async ({ kind }: { kind: string }) =>
-      kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : last,
+    get: async ({ kind }: { kind: string }) => (kind === 'Node' ? NODE : last),
     list: async () => ({ items: [last, aServer('holdfast-admission-b', { phase: 'Pending' })] }),
     delete: vi.fn(),
   };
@@ -58,7 +60,7 @@ test('the last allocator outlasts a waiting drain, and is deleted before the las
   const deleted: string[] = [];
   const client = {
     get: async ({ kind }: { kind: string }, { name }: { name: string }) =>
-      kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : all.find((pod) => pod.metadata.name === name),
+      kind === 'Node' ? NODE : all.find((pod) => pod.metadata.name === name),
     list: async (_: unknown, { labelSelector }: { labelSelector: string }) => ({
       items: all.filter(({ metadata }) => labelSelector.endsWith(metadata.labels[COMPONENT_LABEL])),
     }),
@@ -90,8 +92,7 @@ test('an only controller that serves the webhooks outlasts a waiting drain', asy
   const containers = [{ name: 'controller', ports: [{ name: 'admission', containerPort: 9443 }] }];
   const only = { ...aServer('holdfast-a', ready, 'controller'), spec: { nodeName: 'node', containers } };
   const client = {
-    get: async ({ kind }: { kind: string }) =>
-      kind === 'Node' ? { metadata: {}, spec: { unschedulable: true } } : only,
+    get: async ({ kind }: { kind: string }) => (kind === 'Node' ? NODE : only),
     list: async () => ({ items: [only] }),
     delete: vi.fn(),
   };
@@ -107,4 +108,31 @@ test('an only controller that serves the webhooks outlasts a waiting drain', asy
   const isAllowed = async () => (await plugin(request as never, new AbortController().signal)).allowed;
   for (; nowMs < lastPlayerLeavesMs; nowMs += 5_000) expect(await isAllowed()).toBe(false);
   expect(await isAllowed()).toBe(true);
+});
+
+test('Temporal and the only controller outlast the VMs of their node, up to the cap on drains', async () => {
+  const running = { phase: 'Running', containerStatuses: [{ name: 'controller', state: { running: {} } }] };
+  const own = [aServer('holdfast-temporal-0', running, 'temporal'), aServer('holdfast-a', running, 'controller')];
+  const hold = { metadata: { ...holdPodRef('node', 'hold'), labels: { [PROTECTED_LABEL]: 'true' } as object } };
+  const client = {
+    get: async (_: unknown, { name }: { name: string }) =>
+      [NODE, hold, ...own].find((each) => each.metadata.name === name),
+    list: async () => ({ items: [own[1]] }),
+  };
+  let nowMs = NOW;
+  const clocks = createClocks(
+    () => nowMs,
+    () => nowMs,
+  );
+  const plugin = createLastReplicaPlugin(
+    { client, ownNamespace: namespace, resultValidMs: 60_000, clocks } as never,
+    () => false,
+  );
+  const evict = async ({ metadata }: (typeof own)[0]) =>
+    (await plugin({ namespace, subResource: 'eviction', object: { metadata } } as never, new AbortController().signal))
+      .allowed;
+  for (; nowMs < NOW + 2 * RECOVERY_MS; nowMs += 30_000)
+    expect(await Promise.all(own.map(evict))).toEqual([false, false]);
+  hold.metadata.labels = {};
+  expect(await Promise.all(own.map(evict))).toEqual([true, true]);
 });

@@ -21,6 +21,7 @@ import { type AdmissionPlugin, type AdmissionRequest, type AdmissionResponse, AL
 import { createPodRemovalPlugin } from './pod-removal.ts';
 import { isProbedGameSilent } from './probe.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
+import { createVmEvictionPlugin } from './vm-eviction.ts';
 
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
 const REVIEW_TIMEOUT_MS = 8_000;
@@ -34,7 +35,7 @@ const CERTIFICATE_POLL_MS = 10_000;
  */
 const SHUTDOWN_DELAY_MS = 5_000;
 
-type PathName = PluginName | 'leave-budget';
+type PathName = PluginName | 'leave-budget' | 'vm-eviction';
 
 export async function startAdmission(
   config: AdmissionConfig,
@@ -52,6 +53,7 @@ export async function startAdmission(
   const plugins: Record<PathName, AdmissionPlugin> = {
     'pod-removal': createPodRemovalPlugin(removalPorts),
     'leave-budget': createLeaveBudgetPlugin(ports),
+    'vm-eviction': createVmEvictionPlugin(ports),
     // The last server sees every eviction that needs it, and a drain repeats its request before a hook's result expires.
     'last-replica': createLastReplicaPlugin(removalPorts, () => clocks.monotonicMs() - drainedAtMs < resultValidMs),
     'hook-templates': reviewHookTemplate,
@@ -70,7 +72,7 @@ export async function startAdmission(
     labelNames: ['plugin', 'result'],
   });
   const paths = config.plugins.flatMap((name): PathName[] =>
-    name === 'pod-removal' ? [name, 'leave-budget'] : [name],
+    name === 'pod-removal' ? [name, 'leave-budget', 'vm-eviction'] : [name],
   );
   return await startAdmissionServer({
     ...config,

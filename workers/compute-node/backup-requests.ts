@@ -55,7 +55,7 @@ export function createVmBackupRequests(ports: VmPorts, changes: VmChanges): Back
 }
 
 function listAffected(ports: VmPorts, change: VmChange): ComputeNodeBackup[] {
-  if (change.kind === 'inventory') return [];
+  if (change.kind === 'inventory' || change.kind === 'budgets') return [];
   // Every report of a restic pod is such a change, so all but the next in line are left to the scan.
   if (change.kind === 'repository')
     return listTurns(ports, change.repository).queued.toSorted(compareAge).slice(0, MAX_RUNNING_BACKUPS);

@@ -3,8 +3,9 @@
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { choiceOf } from '../../core/compute-node/disks/take-back.ts';
+import { hasReadyCondition } from '../../core/compute-node/migration/budgets.ts';
 import { drainedAtOf } from '../../core/compute-node/migration/node-hold.ts';
-import { isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
+import { hasMigrationBegun, isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
@@ -19,6 +20,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { Listeners, type Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectRef } from '../../kubernetes/resource-types.ts';
 import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
 
 export type VmChange =
   /** A ComputeNodeBackup or its pod has changed, or is gone. */
@@ -27,10 +29,15 @@ export type VmChange =
   | { kind: 'repository'; repository: ObjectRef }
   /** The ComputeNode, its pod or its budget has changed, or the ComputeNode is gone. */
   | { kind: 'modified' | 'pods' | 'deleted'; vm: ObjectRef }
+  /** The PodDisruptionBudgets of the namespace may have room now. */
+  | { kind: 'budgets'; namespace: string | undefined }
   /** A cluster, a node, a disk or the free capacity has changed, which can affect any VM. */
   | { kind: 'inventory' };
 
 const TOPIC = 'changes';
+
+const describeReplica = (vm: ComputeNode): string =>
+  `${hasReadyCondition(vm)} ${hasMigrationBegun(vm)} ${vm.status?.proposedPlacement?.node}`;
 
 export class VmChanges {
   readonly #listeners: Listeners<VmChange>;
@@ -52,6 +59,7 @@ export class VmChanges {
       if (change.kind === 'modified' && choiceOf(change.previous) !== choiceOf(change.object))
         this.#listeners.emit(TOPIC, { kind: 'inventory' });
       if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
+      if (hasChanged(change, describeReplica)) this.#emitBudgets(change.object);
     });
     // A migration that ends frees a turn, and the resources of its other side.
     this.#followInventory(
@@ -75,7 +83,7 @@ export class VmChanges {
     );
   }
 
-  follow({ nodes, pods, budgets, storage }: ClusterCache): void {
+  follow({ nodes, pods, budgets, userBudgets, storage }: ClusterCache): void {
     this.#followInventory(nodes, (node) => [isNodeReady(node), node.spec, node.metadata.labels]);
     this.#followInventory(pods, (pod) => pod.runtime ?? pod.failedNodeAgent ?? drainedAtOf(pod));
     this.#followInventory(storage.claims, ({ metadata, spec, status }) => [
@@ -84,11 +92,19 @@ export class VmChanges {
       spec,
       status,
     ]);
-    pods.onChange(({ kind, object }) => {
+    pods.onChange((change) => {
+      const { kind, object } = change;
       this.#emitForOwner(object);
+      if (userBudgets.in(object.metadata.namespace).list().length > 0 && hasChanged(change, hasReadyCondition))
+        this.#emitBudgets(object);
       if (kind === 'deleted' && object.mountedDisks?.length) this.#listeners.emit(TOPIC, { kind: 'inventory' });
     });
     budgets.onChange(({ object }) => this.#emitForOwner(object));
+    userBudgets.onChange(({ object }) => this.#emitBudgets(object));
+  }
+
+  #emitBudgets({ metadata: { namespace } }: KubernetesObject): void {
+    this.#listeners.emit(TOPIC, { kind: 'budgets', namespace });
   }
 
   #emitForOwner({ metadata: { namespace, labels } }: KubernetesObject): void {

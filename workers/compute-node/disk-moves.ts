@@ -1,6 +1,10 @@
 /** The leader creates and deletes the ComputeNodes that move kept disks off cordoned nodes. */
 
-import type { DiskObservation, DiskPorts } from '../../activities/compute-node/kept-disks.ts';
+import {
+  type DiskObservation,
+  type DiskPorts,
+  listReservingTolerations,
+} from '../../activities/compute-node/kept-disks.ts';
 import { withQuotaLoans } from '../../activities/compute-node/quota-loans.ts';
 import type { KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { planMovers, renderMover } from '../../core/compute-node/disks/moves.ts';
@@ -19,8 +23,12 @@ export function planDiskMoves(ports: DiskPorts, { clusters, movers }: DiskObserv
     clusters.flatMap(({ disks }) => disks),
     movers,
   );
-  const taintsOf = ({ cluster, node = '' }: KeptDisk): Taint[] =>
-    clusters.find((each) => each.cluster === cluster)?.connection.cache.nodes.get({ name: node })?.spec?.taints ?? [];
+  const taintsOf = ({ cluster, node = '' }: KeptDisk): Taint[] => {
+    const cache = clusters.find((each) => each.cluster === cluster)?.connection.cache;
+    // The mover must not tolerate the taints that it is to leave.
+    const draining = cache?.describeNode(node, listReservingTolerations(ports, cache, node)).drainingTaints;
+    return cache?.nodes.get({ name: node })?.spec?.taints?.filter((taint) => !draining?.includes(taint)) ?? [];
+  };
   return [
     ...plan.create.map((kept) => ({
       name: `move/${kept.cluster}/${kept.listedIn}/${kept.disk.name}`,

@@ -6,6 +6,7 @@ import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { needsSync } from '../../activities/compute-node/sync.ts';
 import { BACKUP_REASONS } from '../../core/compute-node/backup/restored-vm.ts';
 import { DISK_REJECTIONS } from '../../core/compute-node/disks/disk.ts';
+import { WAITING_FOR_BUDGET } from '../../core/compute-node/migration/budgets.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { pause } from '../../kubernetes/deadline.ts';
@@ -37,9 +38,12 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
   const { ports, changes, enqueue } = options;
   const stopped = new AbortController();
   let inventoryVersion = 0;
+  /** Namespaces. Their events are merged, because each request adds to a workflow's history. */
+  const changedBudgets = new Set<string | undefined>();
   const unsubscribe = changes.listen((change) => {
     if (change.kind === 'inventory') inventoryVersion += 1;
     else if (change.kind === 'deleted') enqueue(change.vm, change.kind);
+    else if (change.kind === 'budgets') changedBudgets.add(change.namespace);
     else if (change.kind === 'backup')
       for (const vm of listAffectedVms(ports, change.backup)) enqueueIfNeeded(options, vm, change.kind);
     else if (change.kind === 'repository')
@@ -54,7 +58,7 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
       .map(({ connection }) => [connection?.isFresh(), isUnreachable(connection?.msSinceFresh())]);
     return `${inventoryVersion} ${clusters}`;
   };
-  void scanRepeatedly(options, describeInventory, stopped.signal);
+  void scanRepeatedly(options, describeInventory, changedBudgets, stopped.signal);
   return () => {
     unsubscribe();
     stopped.abort();
@@ -64,6 +68,7 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
 async function scanRepeatedly(
   options: VmHandlerOptions,
   describeInventory: () => string,
+  changedBudgets: Set<string | undefined>,
   signal: AbortSignal,
 ): Promise<void> {
   let last = { inventory: '', at: 0 };
@@ -74,6 +79,10 @@ async function scanRepeatedly(
       last = current;
       await scan(options, hasChanged);
     }
+    for (const namespace of changedBudgets)
+      for (const { metadata, status } of options.ports.computeNodes.in(namespace).list())
+        if (status?.stepError?.reason === WAITING_FOR_BUDGET) options.enqueue(metadata, 'pods');
+    changedBudgets.clear();
     await pause(CHECK_INTERVAL_MS, signal);
   }
 }

@@ -24,7 +24,7 @@ import type { Controller } from '../dispatch/controller.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { createCommandHistory } from '../rebuild/signal-task.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
-import { onLeader } from '../tasks.ts';
+import { onLeader, type Task } from '../tasks.ts';
 import { readVersion } from '../version.ts';
 import { createVmBackupRequests } from './backup-requests.ts';
 import { VmChanges } from './changes.ts';
@@ -34,7 +34,9 @@ import { createVmController } from './controller.ts';
 import { unprotectOverdueVms } from './drain-cap.ts';
 import { exposeVmMetrics } from './metrics.ts';
 import { deleteOrphanedResticPods } from './orphaned-restic-pods.ts';
+import { explainDrainsInOutages } from './outage-drains.ts';
 import { findStaleVmStatuses } from './stale-statuses.ts';
+import { addTolerations } from './tolerations.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
@@ -102,7 +104,7 @@ export async function setUpComputeNodes(
       onLeader('bare-selector-warnings', warnAboutBareSelectors(recorder, vms)),
       onLeader('cluster-statuses', () => reportClusterStatuses(ports, members)),
       onLeader('restic-cleanup', () => deleteOrphanedResticPods(ports)),
-      ...(maxDrainMs === undefined ? [] : [onLeader('vm-drain-cap', () => unprotectOverdueVms(ports))]),
+      ...listDrainTasks(context, ports),
     ],
     findStaleStatuses: () => findStaleVmStatuses(ports),
     hasWork: disks.hasWork,
@@ -118,6 +120,15 @@ export async function setUpComputeNodes(
     createController: () => createVmController(ports, changes),
     createBackupRequests: () => createVmBackupRequests(ports, changes),
   };
+}
+
+function listDrainTasks({ config, temporalHealth }: FeatureContext, ports: VmPorts): Task[] {
+  const trialNamespace = config.trialVolumeSize === '' ? undefined : config.leaderElectionNamespace;
+  return [
+    onLeader('vm-tolerations', () => addTolerations(ports, trialNamespace)),
+    onLeader('outage-drains', () => explainDrainsInOutages(ports, () => temporalHealth.problem !== undefined)),
+    ...(config.maxDrainMs === undefined ? [] : [onLeader('vm-drain-cap', () => unprotectOverdueVms(ports))]),
+  ];
 }
 
 const createMemberClient = (kubeconfigText: string): KubernetesClient =>

@@ -1,4 +1,5 @@
 /** The leader keeps a pod on each node that a drain must not pass yet, and records when a drain begins. It needs no Temporal. */
+
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
 import {
@@ -10,8 +11,9 @@ import {
 import { ensureCleanupPod } from '../../activities/compute-node/qemu/limit-ranges.ts';
 import { holdsDrain } from '../../core/compute-node/disks/moves.ts';
 import { hasNodeDisks, holdsNode } from '../../core/compute-node/migration/node-disks.ts';
-import { type HoldStep, nextHoldStep } from '../../core/compute-node/migration/node-hold.ts';
+import { type HoldStep, isHolding, nextHoldStep } from '../../core/compute-node/migration/node-hold.ts';
 import { asPeer } from '../../core/compute-node/migration/peer.ts';
+import { hasMigrationBegun } from '../../core/compute-node/migration/record.ts';
 import { DRAINED_AT_ANNOTATION, PROTECTED_LABEL } from '../../core/compute-node/names.ts';
 import { isPlaced, type PlacedVm } from '../../core/compute-node/observation.ts';
 import { HOLD_ROLES, holdPodRef, renderHoldBudget, renderHoldPod } from '../../core/compute-node/pod/hold-pods.ts';
@@ -62,13 +64,20 @@ function listNodesOfVms({ computeNodes }: DiskPorts, { uid, cache, provider }: C
   const add = (vm: PlacedVm | undefined, holds: typeof holdsNode): void => {
     const { node, clusterUid } = vm?.status.placement ?? {};
     if (vm === undefined || node === undefined || clusterUid !== uid || nodes.has(node)) return;
-    if (cache.nodes.get({ name: node }) !== undefined && holds(vm, provider.observeCached(vm))) nodes.add(node);
+    if (cache.nodes.get({ name: node }) === undefined) return;
+    const instance = provider.observeCached(vm);
+    // A drain waits for a protected pod too, and the hold keeps Temporal on the node for that long.
+    if (holds(vm, instance) || (instance.pod?.spec.nodeName === node && isHolding(instance.pod))) nodes.add(node);
   };
   for (const vm of computeNodes.list()) {
     if (!isPlaced(vm) || vm.status.power === undefined) continue;
     add(vm as PlacedVm, holdsNode);
     // Until a migration has ended, either side may have the only good copy.
     add(asPeer(vm as PlacedVm), hasNodeDisks);
+    // The pod that runs the guest may be created only once the source's is gone.
+    const { sourceNode = '' } = vm.status.migration ?? {};
+    const isLeaving = hasMigrationBegun(vm) && vm.status.placement.clusterUid === uid;
+    if (isLeaving && cache.nodes.get({ name: sourceNode }) !== undefined) nodes.add(sourceNode);
   }
   return nodes;
 }

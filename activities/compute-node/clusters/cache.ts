@@ -14,6 +14,7 @@ import type { Instance } from '../../../core/compute-node/observation.ts';
 import { hasSameCpu } from '../../../core/compute-node/placement/cpu.ts';
 import { allocatableOf, podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { NodeFailure, NodeInventory } from '../../../core/compute-node/placement/types.ts';
+import { listDrainingTaints } from '../../../core/compute-node/pod/evicting-taints.ts';
 import { HOLD_ROLES, holdPodRef } from '../../../core/compute-node/pod/hold-pods.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
 import type { DrainDeadline } from '../../../core/pods/drain-cap.ts';
@@ -21,6 +22,7 @@ import { isOneNode } from '../../../core/pods/node-pins.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
 import { REMOVAL_TAINTS } from '../../../core/well-known-keys.ts';
+import type { DisruptionBudget } from '../../../crds/gateway.ts';
 import type { KubernetesObject, Node, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { RESTIC_POD_INDEXES } from '../../restic/pods.ts';
@@ -33,6 +35,7 @@ type NodeDescription = Pick<
   | 'isCordoned'
   | 'isBeingRemoved'
   | 'isDrained'
+  | 'drainingTaints'
   | 'drainDeadline'
   | 'isFenced'
   | 'isOutOfService'
@@ -83,6 +86,7 @@ export class ClusterCache {
   readonly storage: StorageCache;
   /** Only those of VMs. */
   readonly budgets = new ObjectStore<KubernetesObject & { spec?: object }>();
+  readonly userBudgets = new ObjectStore<DisruptionBudget>();
   /** Set if the controller has `--max-drain-seconds`. */
   findDrainDeadline = (_node: Node, _firstEvictionMs?: number): DrainDeadline | undefined => undefined;
   /** A fencing operator may delete a Node right after its taint, before any workflow has observed that. */
@@ -109,15 +113,18 @@ export class ClusterCache {
     return this.nodes.isFresh() && this.pods.isFresh() && this.pods.in(SYSTEM_NAMESPACE).isFresh();
   }
 
-  describeNode(name: string): NodeDescription {
+  /** With the `tolerations` of a VM, any other NoExecute taint counts as a drain. */
+  describeNode(name: string, tolerations?: readonly object[]): NodeDescription {
     const node = this.nodes.get({ name });
     if (node === undefined)
       return { node: 'Missing', isFenced: true, isOutOfService: this.#deletedOutOfService.has(name) };
+    const drainingTaints = tolerations ? listDrainingTaints(node, tolerations) : [];
     return {
       node: isNodeReady(node) ? 'Ready' : 'NotReady',
       isCordoned: isCordoned(node),
       isBeingRemoved: isBeingRemoved(node),
       ...this.#describeDrain(node),
+      ...(drainingTaints.length > 0 && { isCordoned: true, isDrained: true, drainingTaints }),
       isFenced: isOutOfService(node),
       isOutOfService: isOutOfService(node),
       hasUniqueCpu: this.#hasUniqueCpu(name),

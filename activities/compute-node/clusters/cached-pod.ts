@@ -1,9 +1,11 @@
-/** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests and disks. */
+/** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests, disks and what a budget counts. */
 
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
+import { hasReadyCondition } from '../../../core/compute-node/migration/budgets.ts';
 import {
   ERASURE_LABEL,
   HOLD_LABEL,
+  KEY_PREFIX,
   NAME_LABEL,
   NODE_AGENT_LABEL,
   SYSTEM_NAMESPACE,
@@ -30,11 +32,13 @@ export interface CachedPod extends Pod {
   mountedDisks?: string[];
 }
 
+const READY = [{ type: 'Ready', status: 'True' as const }];
+
 /** A pod of a namespace that is not served only takes up room, whatever its labels say. */
 export function trimPod(pod: CachedPod, isServed: boolean): CachedPod {
   // The store may trim an object twice.
   if (pod.requests !== undefined) return pod;
-  const { name, namespace, uid, resourceVersion, labels = {} } = pod.metadata;
+  const { name, namespace, uid, resourceVersion, deletionTimestamp, labels = {} } = pod.metadata;
   const requests = podRequests(pod);
   const mountedDisks = isTerminal(pod) ? undefined : listMountedDisks(pod);
   const isSystem = namespace === SYSTEM_NAMESPACE;
@@ -45,8 +49,11 @@ export function trimPod(pod: CachedPod, isServed: boolean): CachedPod {
   const runtime = isNodeAgent ? readNodeRuntime(pod) : undefined;
   const offlineDisks = isNodeAgent && runtime === undefined ? readReportedDisks(pod) : undefined;
   const failedNodeAgent = isNodeAgent ? readFailedNodeAgent(pod) : undefined;
+  // Holdfast's labels would put the pod into the indexes.
+  const counted = Object.entries(isServed ? labels : {}).filter(([key]) => !key.startsWith(KEY_PREFIX));
   return {
-    metadata: { name, namespace, uid, resourceVersion },
+    metadata: { name, namespace, uid, resourceVersion, deletionTimestamp, labels: Object.fromEntries(counted) },
+    status: { phase: pod.status?.phase, conditions: hasReadyCondition(pod) ? READY : undefined },
     spec: { nodeName: pod.spec.nodeName, containers: [] },
     requests,
     mountedDisks,

@@ -1,6 +1,7 @@
 /** A connection to one cluster that runs VMs: its identity, its caches and whether it responds. */
 
 import { INSTANCE_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import type { DisruptionBudget } from '../../../crds/gateway.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
 import {
@@ -10,6 +11,7 @@ import {
   persistentVolumes,
   podDisruptionBudgets,
   pods,
+  type ResourceType,
   storageClasses,
 } from '../../../kubernetes/resource-types.ts';
 import { StaleTimer, WatchGroup } from '../../../kubernetes/watch-group.ts';
@@ -73,7 +75,7 @@ export class ClusterConnection {
     const onWatchError = ({ message }: Error): undefined => {
       this.error ??= message;
     };
-    const { storage, budgets } = this.cache;
+    const { storage, budgets, userBudgets } = this.cache;
     const watches = new WatchGroup(client, { namespaces: watched });
     watches.add(nodes, this.cache.nodes, { onWatchError });
     watches.add(pods, this.cache.pods, { onWatchError, alsoIn: SYSTEM_NAMESPACE });
@@ -82,6 +84,9 @@ export class ClusterConnection {
     watches.add(persistentVolumes, storage.volumes);
     watches.add(storageClasses, storage.classes);
     watches.add(podDisruptionBudgets, budgets, { labelSelector: INSTANCE_LABEL, alsoIn: SYSTEM_NAMESPACE });
+    watches.add(podDisruptionBudgets as ResourceType<DisruptionBudget>, userBudgets, {
+      labelSelector: `!${INSTANCE_LABEL}`,
+    });
     while (!signal.aborted) {
       this.#staleTimer.recordCheck(this.isFresh());
       if (this.isFresh()) {

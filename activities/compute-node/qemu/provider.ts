@@ -14,7 +14,7 @@ import {
   type StoredVm,
 } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
-import { renderVmPod } from '../../../core/compute-node/pod/vm-pod.ts';
+import { renderVmPod, userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
   imagePatch,
   metadataPatch,
@@ -79,10 +79,11 @@ export class QemuProvider implements VmProvider {
     const { node } = vm.status.placement;
     const reservation = reservationOf(vm.status.migration);
     const { budgets } = this.#cache;
+    const tolerations = userTolerations(vm);
     return {
       kind: 'instance',
-      ...this.#cache.describeNode(node),
-      reservation: reservation && this.#cache.describeNode(reservation.node),
+      ...this.#cache.describeNode(node, tolerations),
+      reservation: reservation && this.#cache.describeNode(reservation.node, tolerations),
       runtime: this.#cache.runtimeOf(node),
       failedNodeAgent: this.#cache.failedAgentOf(node),
       pod,
@@ -112,6 +113,7 @@ export class QemuProvider implements VmProvider {
       runtime,
       definition: toDefinition(vm, placement, instance),
       bypassesScheduler: bypassesScheduler(vm, instance),
+      drainingTaints: instance.drainingTaints,
     };
     await withLimitRanges(this.#client, vm.metadata.namespace ?? '', (limitRanges) =>
       ensure(this.#client, pods, withInitialMetadata(vm, renderVmPod({ ...input, limitRanges }), runtime)),

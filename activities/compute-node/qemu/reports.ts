@@ -50,13 +50,14 @@ const transferSchema = z.object({
   details: z.string().max(MAX_DETAILS_LENGTH).optional(),
   targetKey: z.string().max(253).optional(),
   progress: transferProgressSchema.optional().catch(undefined),
+  awaitsReboot: z.boolean().optional(),
   isChecking: z.boolean().optional(),
   checksum: z.hash('sha256').optional(),
   capture: consistencySchema.optional().catch(undefined),
 });
 
 const snapshotSchema = transferSchema
-  .omit({ progress: true, isChecking: true, checksum: true, capture: true })
+  .omit({ progress: true, awaitsReboot: true, isChecking: true, checksum: true, capture: true })
   .extend({ state: z.enum(['preparing', 'exported', 'failed']), pauseMs: count.optional() });
 
 const cdromSchema = z.object({

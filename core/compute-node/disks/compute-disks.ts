@@ -34,8 +34,8 @@ function describeDisk(kept: KeptDisk, waitsForTemporal: boolean): ComputeDisk {
   const wait = waitsForTemporal && isErasureRequested(kept) && 'The erasure waits for Temporal.';
   const message = isLost
     ? loss
-    : [wait, explainDrain(kept), space, problem?.message ?? aliases].filter(Boolean).join(' ');
-  const drain = describeDrain(kept)?.drain;
+    : [wait, explainDrain(kept, waitsForTemporal), space, problem?.message ?? aliases].filter(Boolean).join(' ');
+  const drain = describeDrain(kept, waitsForTemporal)?.drain;
   return {
     apiVersion: COMPUTE_API_VERSION,
     kind: COMPUTE_DISK.kind,
@@ -54,8 +54,8 @@ function describeDisk(kept: KeptDisk, waitsForTemporal: boolean): ComputeDisk {
   };
 }
 
-function explainDrain(kept: KeptDisk): string | undefined {
-  const { drain, cause = '' } = describeDrain(kept) ?? {};
+function explainDrain(kept: KeptDisk, waitsForTemporal: boolean): string | undefined {
+  const { drain, cause = '' } = describeDrain(kept, waitsForTemporal) ?? {};
   if (kept.lacksHold && holdsDrain(kept) && drain !== 'Blocked')
     return `No drain waits for this disk, because pod ${keyOf({ metadata: holdPodRef(kept.node!, 'hold') })} does not run. Check that node ${kept.node} has room for it.`;
   const subject = `Node ${kept.node} ${kept.nodeState === 'Cordoned' ? 'is cordoned' : 'is marked for removal'}`;

@@ -1,4 +1,5 @@
 /** Decides what a cordon does with a kept disk, and which movers should exist for that. */
+
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../../crds/api.ts';
 import type { ComputeDiskSpec } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -6,6 +7,7 @@ import type { Taint } from '../../../crds/kubernetes.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { REMOVAL_TAINTS } from '../../well-known-keys.ts';
+import { TEMPORAL_IS_DOWN } from '../migration/cordon.ts';
 import { DISK_ONLY_SIZE } from '../migration/disk-only.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
@@ -27,7 +29,10 @@ export const holdsDrain = ({ disk, listed, nodeState }: KeptDisk): boolean =>
 const isErased = ({ listed }: KeptDisk): boolean => listed !== undefined && isTerminating(listed);
 
 /** Undefined unless the disk's node is cordoned. `cause` is why a drain is blocked. */
-export function describeDrain(kept: KeptDisk): { drain: ComputeDiskSpec['drain']; cause?: string } | undefined {
+export function describeDrain(
+  kept: KeptDisk,
+  waitsForTemporal = false,
+): { drain: ComputeDiskSpec['drain']; cause?: string } | undefined {
   const { disk, nodeState, problem, mover } = kept;
   if (nodeState === undefined || nodeState === 'Deleted' || disk.remnant === 'Incomplete') return undefined;
   if (!holdsDrain(kept)) return { drain: 'Stays' };
@@ -35,7 +40,7 @@ export function describeDrain(kept: KeptDisk): { drain: ComputeDiskSpec['drain']
     return { drain: 'Blocked', cause: 'node' in disk ? 'The node agent is not ready' : 'Its volume has no claim yet' };
   if (problem?.reason === 'UsedByPod') return { drain: 'Blocked', cause: 'It moves once no pod uses it' };
   if (problem?.reason === 'HandedOver') return { drain: 'Blocked', cause: 'Only you can tell whether it is outdated' };
-  const cause = mover && explainStuckMover(mover);
+  const cause = waitsForTemporal ? TEMPORAL_IS_DOWN : mover && explainStuckMover(mover);
   return cause === undefined ? { drain: 'Moving' } : { drain: 'Blocked', cause };
 }
 

@@ -1,4 +1,5 @@
 /** Why a migration that has a target is given up. */
+
 import type { Migration } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
@@ -6,6 +7,7 @@ import { findMountProblem } from '../disks/claim-problems.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { TARGET_DISK_LOST } from '../transfer.ts';
+import { BUDGETS_UNKNOWN, WAITING_FOR_BUDGET } from './budgets.ts';
 import { mustLeave } from './cordon.ts';
 import { deliverablePower, needsRoomElsewhere } from './disk-only.ts';
 import { isAlive, reportOf, reportsOf } from './peer.ts';
@@ -33,6 +35,7 @@ export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An age
 
 /** False if the migration was only called off, which says nothing about the next one. */
 export const countsAsFailure = ({ reason }: Pick<Migration, 'reason'>): boolean =>
+  reason !== WAITING_FOR_BUDGET &&
   ![DELETED, UNCORDONED, NOT_NEEDED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some(
     (cause) => cause.reason === reason,
   );
@@ -43,7 +46,11 @@ export function findWithdrawal(vm: PlacedVm, instance: Instance, { cause, mode, 
   if (cause === 'Start') return phase === 'Pending' && !needsRoomElsewhere(vm, instance) ? NOT_NEEDED : undefined;
   if (cause !== 'Cordon') return undefined;
   if (!mustLeave(vm, instance)) return UNCORDONED;
-  return mode === 'Restart' && vm.spec.migration?.onCordon === 'Live' ? REBOOT_FORBIDDEN : undefined;
+  if (mode === 'Restart' && vm.spec.migration?.onCordon === 'Live') return REBOOT_FORBIDDEN;
+  // The budgets are asked again right before the guest goes down. A wait here could be for a VM that waits for this one.
+  const { budgetBlocker } = instance;
+  const isCopied = reportOf(vm, instance)?.awaitsReboot === true && budgetBlocker !== BUDGETS_UNKNOWN;
+  return isCopied || keepsVolumeClaim(vm) ? budgetBlocker : undefined;
 }
 
 /** What one side sees when the other fails. The report with the cause can arrive later. */

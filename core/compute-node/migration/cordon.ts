@@ -7,6 +7,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
+import { WAITING_FOR_BUDGET } from './budgets.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, holdsNode, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
@@ -23,6 +24,9 @@ import {
 const NODE_CORDONED = 'NodeCordoned';
 /** The reason of `DrainBlocked` for a VM that a drain would move, although the cordon does not. */
 export const AWAITING_DRAIN = 'AwaitingDrain';
+export const WAITING_FOR_TEMPORAL = 'WaitingForTemporal';
+export const TEMPORAL_IS_DOWN =
+  'No move begins or ends while Temporal is unavailable. If its volume is on a drained node, uncordon that node';
 const RETRY_DELAY_MS = 10_000;
 /** Leaves room in the condition's message for the disks and the advice. */
 const MAX_CAUSE_LENGTH = 500;
@@ -64,7 +68,8 @@ function findRefusal(vm: PlacedVm, instance: Instance): Cause | undefined {
   if (blocker !== undefined || last?.failures === undefined) return blocker;
   const advice = `Run holdfast vm migrate${instance.isBeingRemoved ? '' : ', or uncordon the node and drain it again'}`;
   if (last.reason === ABORTED) return { reason: ABORTED, message: `The migration was aborted. ${advice}` };
-  if (last.failures < MAX_FAILURES || (mayRestart && last.mode === 'Live')) return undefined;
+  const hasRebootLeft = mayRestart && (last.mode === 'Live' || last.reason === WAITING_FOR_BUDGET);
+  if (last.failures < MAX_FAILURES || hasRebootLeft) return undefined;
   return { reason: 'TooManyFailures', message: `${last.failures} moves have failed. ${advice}. ${last.message}` };
 }
 
@@ -83,7 +88,8 @@ export function explainBlockedDrain(vm: PlacedVm, instance: Instance): Cause | u
       message: `Node ${vm.status.placement.node} is cordoned, which reboots no VM. A drain moves this one with a reboot, if another node can take it. ${cause.message}`,
     };
   const cap = instance.drainDeadline ? `. ${describeDrainDeadline(instance.drainDeadline).slice(0, -1)}` : '';
-  const subject = `The VM cannot leave node ${vm.status.placement.node}${cap}`;
+  const [taint] = instance.drainingTaints ?? [];
+  const subject = `The VM cannot leave node ${vm.status.placement.node}${taint ? `, which has the taint ${taint.key}` : ''}${cap}`;
   const disks = isMeantToBeOff(vm, instance) ? describeNodeDisks(vm, instance) : undefined;
   if (disks === undefined) return { ...cause, message: `${subject}. ${cause.message}` };
   const advice = instance.isBeingRemoved ? [] : [WAYS_OUT];
@@ -97,6 +103,12 @@ function findRefusedObject({ status: { migration, stepError } }: PlacedVm): Caus
     return { reason: POD_REFUSED, message: stepError.message };
   const isOfCordon = migration?.cause === 'Cordon' && migration.reason === POD_REFUSED;
   return isOfCordon ? { reason: POD_REFUSED, message: migration.message ?? '' } : undefined;
+}
+
+/** For the time in which no workflow runs. */
+export function explainAwaitedTemporal(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const isLeaving = mustLeave(vm, instance) || activeMigration(vm)?.cause === 'Cordon';
+  return isLeaving ? { reason: WAITING_FOR_TEMPORAL, message: TEMPORAL_IS_DOWN } : undefined;
 }
 
 const awaitsDrain = (vm: PlacedVm, instance: Instance, { reason }: Cause): boolean =>

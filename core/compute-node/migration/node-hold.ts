@@ -16,6 +16,10 @@ export type HoldStep = 'create' | 'recordDrain' | 'reset' | 'release';
 export const drainedAtOf = (hold: Pod | undefined): string | undefined =>
   hold?.metadata.annotations?.[DRAINED_AT_ANNOTATION];
 
+/** Whether a budget makes a drain wait for this pod: a node's hold, or a VM's. The cap on drains removes the label. */
+export const isHolding = (pod: Pod | undefined): boolean =>
+  pod?.metadata.labels?.[PROTECTED_LABEL] !== undefined && !isTerminating(pod);
+
 export function nextHoldStep(node: NodeHold): HoldStep | undefined {
   const { isNeeded, isCordoned, hold, detector } = node;
   // A fenced node's disks are beyond saving.

@@ -5,11 +5,12 @@ import { toPeer } from '../backup/reports.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
+import { asksToReboot } from './budgets.ts';
 import { deliverablePower } from './disk-only.ts';
-import { isReceiver, isTarget } from './peer.ts';
+import { isReceiver, isTarget, reportOf } from './peer.ts';
 import { expectedKey, hasStaleMemory, isLastLiveAttempt, isUndecided } from './record.ts';
 
-type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
+type Sides = Pick<Instance, 'pod' | 'agent' | 'peer' | 'backups' | 'budgetBlocker'>;
 
 export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
   const { migration, placement } = vm.status;
@@ -37,8 +38,17 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
       role: isTarget(vm) ? 'Target' : 'Source',
       order: migration.phase === 'Aborting' ? 'Abort' : undefined,
       isLastLiveAttempt: isLastLiveAttempt(migration) || undefined,
+      holdsReboot: holdsReboot(vm, instance) || undefined,
       isUrgent: (isTarget(vm) && (isBeingRemoved || drainDeadline !== undefined)) || undefined,
       peer: peer && isTarget(vm) ? { ...peer, targetKey: expectedKey(migration, peer) } : peer,
     },
   };
+}
+
+/** The source waits by default, so that it does not go down on an old answer while the controller is away. */
+function holdsReboot(vm: PlacedVm, source: Sides): boolean {
+  const { migration } = vm.status;
+  const isCopying = migration?.phase === 'Preparing' || migration?.phase === 'Copying';
+  if (!isCopying || !asksToReboot(migration) || isTarget(vm)) return false;
+  return reportOf(vm, source)?.awaitsReboot !== true || source.budgetBlocker !== undefined;
 }

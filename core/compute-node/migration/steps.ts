@@ -1,5 +1,7 @@
 /** Chooses the steps of a migration. None of them waits for the copy. */
+
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { tolerates } from '../../pods/node-taints.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { CORDON_TAINT } from '../../well-known-keys.ts';
 import { isMover } from '../disks/mover.ts';
@@ -76,7 +78,9 @@ export const isBlockedByCordon = (vm: PlacedVm, instance: Instance): boolean =>
   bypassesScheduler(vm, instance) ||
   (instance.isCordoned === true &&
     needsPodDespiteCordon(vm) &&
-    !(instance.pod?.spec.tolerations as { key?: string }[] | undefined)?.some(({ key }) => key === CORDON_TAINT));
+    ![{ key: CORDON_TAINT, effect: 'NoSchedule' }, ...(instance.drainingTaints ?? [])].every((taint) =>
+      tolerates(instance.pod?.spec.tolerations, taint),
+    ));
 
 /**
  * For a node that is being removed. The pod must not tolerate the taint, because Karpenter deletes a node without waiting

@@ -2,7 +2,7 @@
 
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { secretVolume } from '../../pods/agent-pod.ts';
 import { AGENT_ACCOUNT } from '../../restic/names.ts';
@@ -23,6 +23,7 @@ import {
 import { podSysctls, usesTap } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { initContainers, vmContainer } from './containers.ts';
+import { OUTAGE_TAINTS } from './evicting-taints.ts';
 import { VM_USER } from './layout.ts';
 import { meshMetadata } from './mesh.ts';
 import { affinityTo } from './node-affinity.ts';
@@ -36,6 +37,7 @@ interface VmPodInput {
   /** Those of the VM's namespace. */
   limitRanges?: readonly LimitRange[];
   bypassesScheduler?: boolean;
+  drainingTaints?: readonly Taint[];
 }
 
 export function renderVmPod({
@@ -45,6 +47,7 @@ export function renderVmPod({
   definition,
   limitRanges = [],
   bypassesScheduler,
+  drainingTaints = [],
 }: VmPodInput): Pod {
   const name = instanceName(vm.metadata.name, placement.instanceId);
   const root = rootDiskOf(vm, placement);
@@ -72,7 +75,7 @@ export function renderVmPod({
     spec: {
       ...(bypassesScheduler && { nodeName: placement.node }),
       affinity: affinityTo(placement.node),
-      tolerations: tolerations(vm),
+      tolerations: tolerations(vm, drainingTaints),
       priorityClassName: VM_PRIORITY_CLASS,
       restartPolicy: 'Always',
       // With 0, the API server would remove a deleted pod before the kubelet has confirmed that qemu is gone.
@@ -94,12 +97,12 @@ export function renderVmPod({
   };
 }
 
-function tolerations(vm: ComputeNode): object[] {
+function tolerations(vm: ComputeNode, drainingTaints: readonly Taint[]): object[] {
   // The default tolerations end after five minutes, and a kubelet that came back would then stop a healthy guest.
-  const outages = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+  const outages = OUTAGE_TAINTS.map((key) => ({ key, effect: 'NoExecute' }));
+  const drains = needsPodDespiteCordon(vm) ? [{ key: CORDON_TAINT, effect: 'NoSchedule' }, ...drainingTaints] : [];
   return [
-    ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
-    ...(needsPodDespiteCordon(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
+    ...[...outages, ...drains].map(({ key, effect }) => ({ key, operator: 'Exists', effect })),
     ...userTolerations(vm),
   ];
 }

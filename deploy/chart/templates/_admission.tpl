@@ -158,6 +158,10 @@ nothing would bring a replica back afterwards. So such a node still counts if th
 # For the password of a query in spec.players.
 - { apiGroups: [""], resources: [secrets], verbs: [get] }
 {{- end }}
+{{- if (.Values.vm).enabled }}
+# It deletes the pod of a stopped VM that a user's budget would keep on a drained node.
+- { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
+{{- end }}
 # A revision records the query that its pods answer.
 - { apiGroups: [apps], resources: [controllerrevisions], verbs: [get] }
 {{- end }}

@@ -136,6 +136,17 @@ webhooks:
         expression: {{ printf "!(request.userInfo.username in %s)" (toJson $exempt) | quote }}
       - name: pod-is-not-holdfast
         expression: request.name == 'holdfast-doctor-probe' || request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  {{- if (.Values.vm).enabled }}
+  # It fails open, because a VM's pod also has a PodDisruptionBudget.
+  - name: vm-eviction.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "path" "vm-eviction" "caBundle" $caBundle) | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      - name: pod-is-named-like-a-vm
+        expression: request.name.matches('^vm-.+-[0-9a-f]{8}$')
+  {{- end }}
   {{- if $exempt }}
   # The budget of the servers in use must not hold these users.
   - name: leave-budget.holdfast.dev

@@ -48,6 +48,15 @@
 {{- /* Installations for the whole cluster keep the kubeconfigs of ComputeClusters there, and must not lose those clusters. */}}
 {{- $rules = list (dict "apiGroups" (list "") "resources" (list "secrets") "verbs" (list "get")) }}
 {{- include "holdfast.boundRole" (dict "root" . "name" "holdfast-vm-kubeconfigs" "account" "holdfast" "rules" $rules "namespace" .Release.Namespace) }}
+{{- /* Temporal and the last replicas stay on a drained or tainted node for as long as a pod there waits for VM disks. */}}
+{{- if and (include "holdfast.protectsPods" .) (not (include "holdfast.admissionIsInController" .)) }}
+{{- $rules = list (dict "apiGroups" (list "") "resources" (list "pods") "verbs" (list "get")) }}
+{{- include "holdfast.boundRole" (dict "root" . "name" "holdfast-vm-holds" "account" "holdfast-admission" "rules" $rules "namespace" $daemonSet.metadata.namespace) }}
+{{- end }}
+{{- if eq (include "holdfast.temporalKind" .) "trial" }}
+{{- $rules = list (dict "apiGroups" (list "") "resources" (list "pods") "resourceNames" (list "holdfast-temporal-0") "verbs" (list "get" "patch" "delete")) }}
+{{- include "holdfast.boundRole" (dict "root" . "name" "holdfast-vm-temporal" "account" "holdfast" "rules" $rules "namespace" .Release.Namespace) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

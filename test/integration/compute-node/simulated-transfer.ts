@@ -31,7 +31,8 @@ export function simulateTransfer(request: TransferRequest, before?: TransferRepo
   if (peer === undefined || state === 'yielded') return report(state);
   if (behavior === 'fail-live' && mode === 'Live')
     return { id, state: 'rolledBack', reason: 'NotConverging', message: 'The guest writes too fast' };
-  return report(state === 'preparing' || behavior === 'slow' ? 'copying' : 'yielded');
+  if (state === 'preparing' || behavior === 'slow') return report('copying');
+  return request.holdsReboot ? { ...report('copying'), awaitsReboot: true } : report('yielded');
 }
 
 /** With the behavior `fail-snapshot`, the export breaks. */

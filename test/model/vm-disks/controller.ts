@@ -23,6 +23,7 @@ import type { VmKey } from '../../../activities/compute-node/types.ts';
 import { ResticPods } from '../../../activities/restic/pods.ts';
 import type { VmCommand } from '../../../core/compute-node/commands.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { DisruptionBudget } from '../../../crds/gateway.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import type { EventNote } from '../../../kubernetes/event-format.ts';
@@ -160,6 +161,12 @@ export class Controller {
       );
   }
 
+  /** One process takes such steps in turns, but each replica has its own. */
+  runOnManyReplicas(step: string, keys: VmKey[]) {
+    const run = (key: VmKey) => (createVmActivities(this.#ports) as unknown as Activities)[step]!(key);
+    return this.#call(() => Promise.all(keys.map(run)));
+  }
+
   /** Resolves to whether the command was accepted. */
   async send({ metadata: { namespace = '', name } }: KubernetesObject, command: object) {
     // A command with the time of the last one counts as its retry, and would get the same refusal.
@@ -193,6 +200,7 @@ function createPorts(
   api.fill(types.nodes, cache.nodes);
   api.fill(types.pods, cache.pods);
   api.fill(types.podDisruptionBudgets, cache.budgets);
+  api.fill(types.podDisruptionBudgets as types.ResourceType<DisruptionBudget>, cache.userBudgets);
   api.fill(types.persistentVolumeClaims, cache.storage.claims);
   api.fill(types.persistentVolumes, cache.storage.volumes);
   api.fill(types.storageClasses, cache.storage.classes);

@@ -1,10 +1,12 @@
 /** One seeded run: random actions on two clusters that share a bucket, and then time for everything to be reported. */
+
 import crypto from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
 import { Random } from '../random.ts';
 import { ACTIONS, uncordon } from './actions.ts';
+import { drainReplicas } from './budgets.ts';
 import { Cluster } from './cluster.ts';
 import { checkBackupsComplete } from './drained-backups.ts';
 import { hasStrandedVm } from './fences.ts';
@@ -55,7 +57,7 @@ const listWeighted = (theme: string[]) =>
 /** A list as `subject` is a script: the names of the actions to take, in order. Needs a manual test clock. */
 export async function simulate(
   seed: number,
-  subject: 'disks' | 'fences' | 'backups' | string[] = 'disks',
+  subject: 'disks' | 'fences' | 'backups' | 'budgets' | string[] = 'disks',
   copies?: World['copies'],
 ) {
   vi.setSystemTime(Date.UTC(2026, 0, 1));
@@ -64,6 +66,7 @@ export async function simulate(
   try {
     if (subject === 'disks') await run(world, ['east', 'west'], listWeighted(THEMES[seed % THEMES.length]!));
     else if (subject === 'backups') await runDrainedBackups(world);
+    else if (subject === 'budgets') await runBudgets(world);
     else if (Array.isArray(subject)) await runScript(world, subject);
     else {
       world.claimChance = 0.9;
@@ -90,6 +93,11 @@ async function runDrainedBackups(world: World) {
       for (const machine of cluster.machines.values()) uncordon(cluster, machine);
     },
   );
+}
+
+function runBudgets(world: World) {
+  const cluster = new Cluster(world, 'east');
+  return drainReplicas(cluster, () => tick(world, [cluster]));
 }
 
 /** Each action waits until it applies. */

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { useTestClock } from '../../support/test-clock.ts';
 import { IS_FULL, seeds } from '../../support/tier.ts';
 import { ACTIONS } from './actions.ts';
+import { BUDGET_SITUATIONS } from './budgets.ts';
 import { BACKUP_SITUATIONS } from './drained-backups.ts';
 import { DRAIN_SITUATIONS } from './drains.ts';
 import { FENCE_SITUATIONS } from './fences.ts';
@@ -112,6 +113,9 @@ test('a VM leaves a fenced node by itself exactly if it keeps its disks, and nev
 
 test('an eviction never fails a backup, and a cordon never keeps one from completing', () =>
   check('backups', BACKUP_SITUATIONS, 4));
+
+test("a drain keeps as many replicas serving as the user's budget asks for, and ends", () =>
+  check('budgets', BUDGET_SITUATIONS, 8));
 
 test.for(seeds(60, { atLeast: 2 }))('seed %i gives the same trace beside a namespace with copies', async (seed) => {
   const { trace } = await simulate(seed);

@@ -39,7 +39,7 @@ export function decideSource(attempt: SourceAttempt, observation: SourceObservat
   const failure = isCalledOff ? undefined : findFailure(attempt, observation);
   // The guest is to be shut down anyway, and then writes no more.
   if (failure?.reason === NOT_CONVERGING && attempt.mode === 'Restart' && attempt.stage === 'mirroring')
-    return { attempt: enter(attempt, 'shuttingDown', nowMs) };
+    return beginShutdown(attempt, observation);
   if (isCalledOff || failure) return { attempt: rollBack(attempt, failure, nowMs), action: 'release' };
   if (attempt.stage === 'new') return { attempt, action: prepare(attempt, observation) };
   const isSwitching = qemu?.migration.status === 'pre-switchover';
@@ -104,7 +104,7 @@ function decideWhileCopying(attempt: SourceAttempt, qemu: SourceQemu, observatio
     case 'offered':
       return { attempt, action: request?.peer?.details === undefined ? undefined : 'startMirrors' };
     case 'mirroring':
-      return areAll('ready') ? beginSwitch(attempt, qemu, nowMs) : { attempt };
+      return areAll('ready') ? beginSwitch(attempt, qemu, observation) : { attempt };
     case 'shuttingDown':
       return decideWhileShuttingDown(attempt, qemu, observation);
     case 'freezing':
@@ -120,8 +120,15 @@ function decideWhileCopying(attempt: SourceAttempt, qemu: SourceQemu, observatio
   }
 }
 
-function beginSwitch(attempt: SourceAttempt, qemu: SourceQemu, nowMs: number): SourceDecision {
-  if (attempt.mode === 'Restart') return { attempt: enter(attempt, 'shuttingDown', nowMs) };
+const beginShutdown = (attempt: SourceAttempt, { request, nowMs }: SourceObservation): SourceDecision => ({
+  attempt: request?.holdsReboot
+    ? { ...attempt, awaitsReboot: true }
+    : { ...enter(attempt, 'shuttingDown', nowMs), awaitsReboot: undefined },
+});
+
+function beginSwitch(attempt: SourceAttempt, qemu: SourceQemu, observation: SourceObservation): SourceDecision {
+  const { nowMs } = observation;
+  if (attempt.mode === 'Restart') return beginShutdown(attempt, observation);
   if (attempt.mode === 'Copy' && attempt.processId !== HELPER_ID)
     return { attempt: enter(attempt, 'freezing', nowMs), action: 'freeze' };
   if (attempt.mode !== 'Live') return { attempt: enter(attempt, 'finishing', nowMs), action: 'finishMirrors' };

@@ -61,6 +61,20 @@ test('a guest that outwrites the copy is shut down for a move with a reboot, at 
   expect(new Pacer().observe(attempt, outwritten.qemu, 0)).toEqual({});
 });
 
+test('a guest whose reboot is held runs on after the copy, for as long as that lasts', () => {
+  const copying = attemptIn('mirroring', { mode: 'Restart' });
+  const copied: SourceQemu = {
+    ...qemuWith(1, 0),
+    jobs: [{ drive: 'root', state: 'ready', doneBytes: 1, remainingBytes: 0 }],
+  };
+  for (const observed of [{ qemu: copied }, { qemu: qemuWith(1, 1), stall: { reason: 'NotConverging' } }]) {
+    const { attempt } = decideSource(copying, { ...RUNNING, ...observed, request: { holdsReboot: true } });
+    expect(attempt).toMatchObject({ stage: 'mirroring', awaitsReboot: true });
+    expect(watch(attempt, () => copied)).toBeUndefined();
+    expect(decideSource(attempt, { ...RUNNING, ...observed }).attempt.stage).toBe('shuttingDown');
+  }
+});
+
 test('a pause ends at once if the link cannot send its backlog in time', () => {
   const reasonFor = (backlog: number, isLastLiveAttempt = false) =>
     findFailure(attemptIn('finishing', { pausedAtMs: 2000 }), {

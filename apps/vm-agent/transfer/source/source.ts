@@ -160,6 +160,7 @@ export class Source {
         targetKey: attempt.peerKey,
         ...(attempt.stage === 'rolledBack' && state !== 'yielded' ? failure : { details }),
         progress,
+        awaitsReboot: attempt.awaitsReboot,
         capture: attempt.capture,
       },
       hold: holdWhileSwitching(attempt),

@@ -61,11 +61,11 @@ export class StallWatch {
     };
   }
 
-  #record({ stage }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
+  #record({ stage, awaitsReboot }: SourceAttempt, { jobs, migration }: SourceQemu, nowMs: number): void {
     const parts = stage === 'migrating' ? [migration] : jobs;
     const done = parts.reduce((sum, part) => sum + (part.doneBytes ?? 0), 0);
     const remaining = parts.reduce((sum, part) => sum + (part.remainingBytes ?? 0), 0);
-    const isIdle = stage === 'shuttingDown' && remaining === 0;
+    const isIdle = (stage === 'shuttingDown' || awaitsReboot) && remaining === 0;
     if (done !== this.#done.bytes || isIdle) this.#done = { bytes: done, atMs: nowMs };
     if (stage === 'migrating') this.#recordPasses(migration.passes ?? 0, nowMs);
     else this.#recordBacklog(jobs, nowMs);

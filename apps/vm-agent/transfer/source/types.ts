@@ -49,6 +49,7 @@ export interface SourceAttempt extends TransferAttempt {
   pace?: Pace;
   pausedAtMs?: number;
   pauseMs?: number;
+  awaitsReboot?: true;
   pressedAtMs?: number;
   capture?: Consistency;
 }
@@ -80,7 +81,7 @@ export interface SourceQemu {
 export interface SourceObservation {
   nowMs: number;
   /** Absent unless it names this attempt. */
-  request?: Pick<TransferRequest, 'order' | 'peer' | 'isMemoryStale' | 'isLastLiveAttempt'>;
+  request?: Pick<TransferRequest, 'holdsReboot' | 'order' | 'peer' | 'isMemoryStale' | 'isLastLiveAttempt'>;
   gracePeriodSeconds: number;
   disk: SourceRecord;
   /** `changing` if the guest is starting or stopping, or has been asked to. */

@@ -1,0 +1,39 @@
+/**
+ * Kubernetes deletes a pod at once for a NoExecute taint, and asks no budget. So a VM's pod tolerates them all, and the
+ * controller treats the taint as a drain. The tolerations are added once the pod has a node, so they attract it to none.
+ */
+import type { Node, Pod, Taint } from '../../../crds/kubernetes.ts';
+import { listEvictingTaints, tolerates } from '../../pods/node-taints.ts';
+import { isActive } from '../../pods/predicates.ts';
+import { OUT_OF_SERVICE_TAINT } from '../names.ts';
+
+export const OUTAGE_TAINTS: readonly string[] = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
+
+/** Taint eviction goes by the first toleration that matches, so a fence still deletes the pod at once. */
+const ADDED = [
+  { key: OUT_OF_SERVICE_TAINT, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 },
+  { operator: 'Exists', effect: 'NoExecute' },
+];
+
+const tolerationsOf = ({ spec }: Pod): Partial<(typeof ADDED)[0]>[] => (spec.tolerations ?? []) as typeof ADDED;
+
+/** The taints that ask a pod with these tolerations to leave a node that works. */
+export const listDrainingTaints = (node: Node | undefined, tolerations: readonly object[]): Taint[] =>
+  listEvictingTaints(node).filter(
+    (taint) => ![...OUTAGE_TAINTS, OUT_OF_SERVICE_TAINT].includes(taint.key) && !tolerates(tolerations, taint),
+  );
+
+/** All tolerations that the pod is to have. Undefined if it needs no more. */
+export function planTolerations(pod: Pod): object[] | undefined {
+  const isProtected = tolerates(pod.spec.tolerations, { key: '', effect: 'NoExecute' });
+  return isProtected || !isActive(pod) || !pod.spec.nodeName ? undefined : [...tolerationsOf(pod), ...ADDED];
+}
+
+/** True if only the added tolerations keep the pod on its node. */
+export function outstaysTaint(pod: Pod, node: Node | undefined): boolean {
+  const all = tolerationsOf(pod);
+  const start = all.findLastIndex(
+    ({ key, tolerationSeconds }) => key === OUT_OF_SERVICE_TAINT && tolerationSeconds === 0,
+  );
+  return start >= 0 && isActive(pod) && listDrainingTaints(node, all.slice(0, start)).length > 0;
+}
