@@ -27,10 +27,7 @@ export async function drainAndDelete(context: EventContext, nodes: readonly stri
     throw new Error(`the drain of ${match.node} waited only ${Math.round(waitedMs / 1000)} s for the long match`);
 }
 
-/**
- * A drain that times out stops the upgrade, as on EKS and AKS, until a person repeats it. Nobody helps earlier:
- * a migration waits for as long as the same drain keeps Temporal away.
- */
+/** A drain that times out stops the upgrade, as on EKS and AKS, until a person repeats it. Nobody helps earlier. */
 async function drain(context: EventContext, node: string): Promise<void> {
   const { admin, log, recordHelp } = context;
   try {
