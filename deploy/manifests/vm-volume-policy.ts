@@ -21,7 +21,7 @@ const KEEPS_THE_REST = [
   differOnlyIn('spec', 'key in ["persistentVolumeReclaimPolicy", "claimRef"]'),
 ].join(' && ');
 /** So Holdfast cannot have a volume deleted that would have been retained. */
-const KEEPS_OWN_POLICY = `object.spec.persistentVolumeReclaimPolicy in ["Retain", ${OWN_POLICY}] && ${annotation('object', RECLAIM_POLICY_ANNOTATION)}.orValue(${OWN_POLICY}) == ${OWN_POLICY}`;
+const KEEPS_OWN_POLICY = `object.spec.persistentVolumeReclaimPolicy in ["Retain", string(${OWN_POLICY})] && ${annotation('object', RECLAIM_POLICY_ANNOTATION)}.orValue(${OWN_POLICY}) == ${OWN_POLICY}`;
 const REBINDS_ONLY_UNUSED = `${keeps('spec.?claimRef')} || ${RECORD} != "" && oldObject.status.phase != "Bound" && (object.spec.claimRef.namespace == "${SYSTEM_NAMESPACE}" || ${RECORD}.contains('"namespace":"' + object.spec.claimRef.namespace + '"'))`;
 
 export const vmVolumePolicyObjects = (): KubernetesObject[] =>
