@@ -191,6 +191,7 @@ export interface PersistentVolume extends KubernetesObject {
     capacity?: { storage?: string };
     storageClassName?: string;
     volumeAttributesClassName?: string;
+    hostPath?: { path: string };
     persistentVolumeReclaimPolicy?: 'Retain' | 'Delete' | 'Recycle';
     claimRef?: { namespace?: string; name?: string; uid?: string };
   };

@@ -6,12 +6,20 @@ export interface Cause {
   message?: string;
 }
 
+/** Reported beside the reason, for the controller to act on. */
+interface Details {
+  /** The room that a VM's image needs, if a larger claim would end the failure. */
+  neededGiB?: number;
+}
+
 export class AgentError extends Error {
   readonly reason: string;
+  readonly details: Details;
 
-  constructor(reason: string, message: string) {
+  constructor(reason: string, message: string, details: Details = {}) {
     super(message);
     this.reason = reason;
+    this.details = details;
   }
 }
 
@@ -20,9 +28,10 @@ export const messageOf = (error: unknown): string => (error instanceof Error ? e
 export const hasCode = (error: unknown, ...codes: string[]): boolean =>
   error instanceof Error && 'code' in error && codes.includes(String(error.code));
 
-export const causeOf = (error: unknown, defaultReason: string): Cause => ({
+export const causeOf = (error: unknown, defaultReason: string): Cause & Details => ({
   reason: error instanceof AgentError ? error.reason : defaultReason,
   message: messageOf(error),
+  ...(error instanceof AgentError && error.details),
 });
 
 const MAX_BACKOFF_MS = 300_000;

@@ -271,7 +271,7 @@ export class Reconciler {
   }
 
   /** `isBack` renews `since`, from which the controller counts how long the pod has been unready without a cause. */
-  #updateStatus({ state, reason, message }: Summary, isBack = false): PowerStatus {
+  #updateStatus({ state, reason, message, neededGiB }: Summary, isBack = false): PowerStatus {
     const { restart, bootCount, crashCount, lastInterruption, sequence, boot } = this.#power ?? INITIAL_STATE;
     const previous = this.#status;
     const { rootSizeGiB, growthError, dataDiskGrowthError, dataDiskAwaitingBoot } = this.#machine.growthStatus;
@@ -289,6 +289,7 @@ export class Reconciler {
       lastInterruption,
       configDriveSha256: this.#machine.configDriveSha256 ?? previous?.configDriveSha256,
       rootSizeGiB: rootSizeGiB ?? previous?.rootSizeGiB,
+      neededGiB,
       growthError: growthError?.slice(0, MAX_MESSAGE_LENGTH),
       dataDiskGrowthError: dataDiskGrowthError?.slice(0, MAX_MESSAGE_LENGTH),
       dataDiskAwaitingBoot,

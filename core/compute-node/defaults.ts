@@ -18,6 +18,8 @@ export function networkModeOf({ spec: { network }, status }: ComputeNode): Netwo
 export const rootStorageOf = ({ spec, status }: ComputeNode): RootStorage =>
   status?.rootStorage ?? spec.root.storage ?? 'NodeLocal';
 
+export const DEFAULT_STORAGE = 'a claim if the cluster has a default StorageClass';
+
 /** Undefined if the spec leaves the choice to the cluster. */
 export const requestedStorageOf = ({ spec: { root } }: ComputeNode): RootStorage | undefined =>
   root.storage ?? (root.storageClassName === undefined ? undefined : 'PersistentVolumeClaim');

@@ -6,6 +6,7 @@ import { networkModeOf } from './defaults.ts';
 import { listAliases } from './disks/aliases.ts';
 import { withGrowth } from './disks/data-disk-size.ts';
 import { hasEarlierDisk, tookDiskBack } from './disks/disk.ts';
+import { imageLimitGiB } from './disks/empty-claim.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import { ownerNameOf, ownerNamespaceOf } from './disks/mover.ts';
 import { originOf } from './disks/owner.ts';
@@ -39,6 +40,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     image: image ?? {},
     firmware: spec.firmware,
     sizeGiB: requireDisk ? undefined : importSizeGiB(vm, instance),
+    imageLimitGiB: requireDisk ? undefined : imageLimitGiB(vm),
     // qemu cannot resize a disk that it is copying.
     growToGiB: status.activeCopy?.role === 'Source' ? undefined : allowedSizeGiB(vm, instance),
     requireDisk,

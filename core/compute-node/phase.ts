@@ -108,6 +108,8 @@ function summarizeInstance(vm: Vm, instance: Instance, nowMs: number): Summary {
       reason: 'PodLost',
       message: 'The pod is gone and spec.recoveryPolicy is Manual. Start the VM to reattach its disk',
     };
+  if (vm.status.placement?.state === 'Releasing' && pod?.spec.nodeName !== undefined)
+    return { phase: 'Provisioning', message: 'Replacing the empty storage of spec.root' };
   const evicted = explainEvictedVm(vm, instance);
   if (evicted !== undefined) return { phase: 'Stopped', ...evicted };
   if (pod === undefined && runtime === undefined)

@@ -12,6 +12,7 @@ import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
 import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
+import { findNeededRoomGiB, wantsOtherStorage } from './disks/empty-claim.ts';
 import { importedSizeGiB } from './disks/old-formats.ts';
 import { recordUnendedFreeze } from './freeze-status.ts';
 import { latestInterruption } from './interruption.ts';
@@ -25,7 +26,7 @@ import { summarize, toOpenStackStatus } from './phase.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { advanceRestore } from './restore/advance.ts';
-import { followFence } from './restore/fence.ts';
+import { followFence, recordFence } from './restore/fence.ts';
 import { advanceRecovery } from './restore/recover.ts';
 import { recordSshKeys } from './ssh-keys.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
@@ -94,8 +95,12 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   if (observation.kind !== 'instance') return status;
   const { pod, agent } = observation;
   const isRejected = status.stepError?.step === 'createVmPod';
-  const state = nextPlacementState(placement, observation, isRejected, options);
-  const isGivenUp = state === 'Releasing' && placement.state === 'Reserved';
+  const placed = { ...vm, status: { ...status, placement } };
+  const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
+  const isUnsuitable =
+    neededGiB !== undefined || (placement.state === 'Reserved' && wantsOtherStorage(placed, observation));
+  const state = isUnsuitable ? 'Releasing' : nextPlacementState(placement, observation, isRejected, options);
+  const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   // A ready pod proves a boot, even if its agent cannot reach the API server. Only the agent can end a restore.
@@ -106,6 +111,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     placement: { ...placement, state },
     failedNodes: isGivenUp ? addFailedNode(status, failed) : status.failedNodes,
     power: applyObservation(power, observation, options.nowMs),
+    fencedNode: recordFence(placement, observation),
     podName: pod?.metadata.name,
     address: guestAddressOf(pod),
     guestAddresses: agent?.guestAddresses,
@@ -115,6 +121,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     crashCount: agent?.crashCount ?? status.crashCount,
     lastInterruption: latestInterruption(status.lastInterruption, observation),
     rootSizeGiB: agent?.rootSizeGiB ?? status.rootSizeGiB,
+    imageSizeGiB: neededGiB ?? status.imageSizeGiB,
     firmware: agent?.firmware ?? status.firmware,
     configDriveSha256: agent?.configDriveSha256 ?? status.configDriveSha256,
   };

@@ -2,6 +2,7 @@
 import type { VmDefinition } from './protocol.ts';
 
 type Network = Pick<VmDefinition['network'], 'mode' | 'ports'>;
+export type NetworkMode = Network['mode'];
 
 /** A TAP device needs a privileged init container, and a node that has passed the check of Bridge mode. */
 export const usesTap = ({ mode }: Network): boolean => mode !== 'User';

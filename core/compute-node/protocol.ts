@@ -31,6 +31,8 @@ export interface VmDefinition {
   image: VmImage;
   /** The size of a new disk. */
   sizeGiB?: number;
+  /** Without `sizeGiB`: a larger image is refused with `neededGiB`, and the controller then replaces the claim. */
+  imageLimitGiB?: number;
   /** `sizeGiB`, once the storage has room for it. A smaller root disk is grown, and a larger one is left alone. */
   growToGiB?: number;
   /** The instance ID, if the disk existed before this VM. A power state that another VM left with the disk is discarded. */
@@ -88,6 +90,9 @@ export interface PowerRequest {
   snapshot?: SnapshotRequest;
 }
 
+/** Of copy-container-disk.sh, which runs before the agent, if the image's file is larger than the file system. */
+export const IMAGE_TOO_LARGE_EXIT_CODE = 28;
+
 export const AGENT_STATES = [
   'provisioning',
   'starting',
@@ -124,6 +129,8 @@ export interface PowerStatus {
   /** Outlasts the next boot, which can begin before the controller sees any other state. */
   lastInterruption?: { time: string; reason: string; message: string };
   configDriveSha256?: string;
+  /** Set while the import has failed because the image needs this room, which is more than `imageLimitGiB`. */
+  neededGiB?: number;
   /** Rounded up. This and `firmware` are absent until qemu has run. */
   rootSizeGiB?: number;
   /** Why the disk is smaller than `growToGiB`. */

@@ -1,5 +1,8 @@
 /** Previews an apply of a ComputeNode. */
+
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { networkModeOf, requestedStorageOf } from '../compute-node/defaults.ts';
+import { usesExistingDisk } from '../compute-node/disks/disk.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
 import { hasReleaseLabel } from '../release-label.ts';
@@ -8,7 +11,14 @@ import { judgeAppliedMember } from './member.ts';
 import type { VmPreview } from './types.ts';
 
 export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, nowMs: number): VmPreview {
-  if (live === undefined) return { power: 'create', blockers: [], warnings: [] };
+  if (live === undefined) {
+    const settings = {
+      networkMode: networkModeOf(applied),
+      storage: requestedStorageOf(applied),
+      isExistingDisk: usesExistingDisk(applied),
+    };
+    return { power: 'create', settings, blockers: [], warnings: [] };
+  }
   const before = applySpec(live, nowMs);
   const vm = { ...applied, status: { ...live.status, power: before } } as ComputeNode;
   const after = applySpec(vm, nowMs);

@@ -1,5 +1,7 @@
 /** What an apply would do. `holdfast plan -o json` prints these as they are, so the names must not change. */
 
+import type { RootStorage } from '../../crds/compute/disks.ts';
+import type { NetworkMode } from '../../crds/compute/machine.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { ReleaseWindow } from '../../crds/release/stage.ts';
 import type { KeyChanges } from '../config-maps/keys.ts';
@@ -135,6 +137,8 @@ export interface VmPreview extends Findings {
     appliesAt: 'now' | 'nextRestart' | 'nextStart' | 'release';
   };
   growsDiskToGiB?: number;
+  /** Of a new VM. Without `storage`, its cluster decides, or it takes an existing disk. */
+  settings?: { networkMode: NetworkMode; storage?: RootStorage; isExistingDisk: boolean };
 }
 
 export interface StagePreview extends Pick<Step, 'pause' | 'onFailure'> {

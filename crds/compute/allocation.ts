@@ -64,7 +64,9 @@ export const placementSchema = allocationSchema.extend({
     .describe('`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk.'),
   state: z
     .enum(['Reserved', 'Bound', 'Releasing'])
-    .describe('`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled.'),
+    .describe(
+      '`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk.',
+    ),
   placedAt: timestamp.describe('Time of the decision.'),
 });
 

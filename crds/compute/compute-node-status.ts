@@ -166,6 +166,9 @@ export const computeNodeStatusSchema = z
       .describe('The backup or restore that is under way. Other backups, restores and migrations wait for it.'),
     restore: restoreSchema.optional().describe('The latest restore from a repository.'),
     recovery: recoverySchema.optional().describe('The latest recovery from a dead node, or restore in place.'),
+    fencedNode: name
+      .optional()
+      .describe("The VM's node, while that is out of service. It stays if the Node is then deleted."),
     candidates: z
       .array(candidateSchema)
       .max(32)

@@ -1637,7 +1637,7 @@ spec:
                         - Reserved
                         - Bound
                         - Releasing
-                      description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                      description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                     placedAt:
                       type: string
                       maxLength: 64
@@ -2508,7 +2508,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -2758,7 +2758,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -3322,7 +3322,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -3638,7 +3638,7 @@ spec:
                                 - Reserved
                                 - Bound
                                 - Releasing
-                              description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                              description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                             placedAt:
                               type: string
                               maxLength: 64
@@ -3877,6 +3877,10 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                fencedNode:
+                  description: The VM's node, while that is out of service. It stays if the Node is then deleted.
+                  type: string
+                  maxLength: 253
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

@@ -3,11 +3,18 @@
  * plus those. Pod Security admission cannot exempt a single control or pod, so these take its place.
  */
 import { PREPARE_CONTAINER, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
-import { ALLOWED_HOST_PORTS_LABEL, BASELINE_POLICY, ENFORCE_LABEL } from '../../core/pods/pod-security.ts';
+import {
+  ALLOWED_HOST_PORTS_LABEL,
+  BASELINE_CHECK_LABEL,
+  BASELINE_POLICY,
+  ENFORCE_LABEL,
+  OPT_OUT_LABEL,
+  VM_BASELINE_CHECK,
+} from '../../core/pods/pod-security.ts';
 import { AGENT_ACCOUNT } from '../../core/restic/names.ts';
 import { API_GROUP, API_VERSION_NAME, FIELD_MANAGER } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { policyObjects } from './objects.ts';
+import { policyBinding, policyObjects } from './objects.ts';
 import { RBAC_GROUP, WORKLOADS } from './rbac.ts';
 
 const CAPABILITIES = [
@@ -122,6 +129,7 @@ const podPolicy = (
   namespaceSelector: object,
   variables: Record<string, string> = {},
   validations: object[] = [],
+  explanation = '',
 ): object => ({
   matchConstraints: match({ namespaceSelector }, WRITES, ['pods', 'pods/ephemeralcontainers']),
   matchConditions: [
@@ -138,7 +146,7 @@ const podPolicy = (
   validations: [
     ...CONTROLS.map(([what, expression]) => ({
       expression,
-      message: `At the Pod Security level baseline, a pod may not ${what}.`,
+      message: `At the Pod Security level baseline, a pod may not ${what}.${explanation}`,
       reason: 'Forbidden',
     })),
     ...validations,
@@ -202,7 +210,6 @@ export const baselinePolicyObjects = (): KubernetesObject[] => [
   ...policyObjects(`${BASELINE_POLICY}-namespaces`, NAMESPACE_POLICY),
 ];
 
-const OPT_OUT_LABEL = 'holdfast.dev/allow-privileged-pods';
 const NOT_EXEMPT = {
   matchExpressions: [
     { key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system', SYSTEM_NAMESPACE] },
@@ -231,14 +238,27 @@ const NO_EXEC_IN_SETUP = refusal(
   `No command may run in the container ${PREPARE_CONTAINER} of a VM, which is root in a directory of the node.`,
 );
 
+const WHY_WITH_VMS = ` This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label ${OPT_OUT_LABEL}=true.`;
+
 /** The controller creates the agents' ServiceAccount before a namespace's first VM pod, so nobody has to set a label. */
 export const vmBaselinePolicyObjects = (): KubernetesObject[] => [
   ...policyObjects(
     `${BASELINE_POLICY}-vms`,
-    { ...podPolicy(NOT_EXEMPT), paramKind: { apiVersion: 'v1', kind: 'ServiceAccount' } },
+    { ...podPolicy(NOT_EXEMPT, {}, [], WHY_WITH_VMS), paramKind: { apiVersion: 'v1', kind: 'ServiceAccount' } },
     'Deny',
     { paramRef: { name: AGENT_ACCOUNT, parameterNotFoundAction: 'Allow' } },
   ),
+  // With this, a dry run tells which pods a first VM would lock out. The node agents' account always exists.
+  policyBinding(VM_BASELINE_CHECK, {
+    policyName: `${BASELINE_POLICY}-vms`,
+    validationActions: ['Deny'],
+    paramRef: { namespace: SYSTEM_NAMESPACE, name: AGENT_ACCOUNT, parameterNotFoundAction: 'Allow' },
+    matchResources: {
+      matchPolicy: 'Equivalent',
+      namespaceSelector: {},
+      objectSelector: { matchLabels: { [BASELINE_CHECK_LABEL]: 'true' } },
+    },
+  }),
   ...policyObjects(`${BASELINE_POLICY}-vm-account`, KEEP_ACCOUNT),
   ...policyObjects(`${BASELINE_POLICY}-vm-exec`, NO_EXEC_IN_SETUP),
 ];

@@ -23,6 +23,9 @@ export const OUTSIDE_SYSTEM = {
   matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'NotIn', values: ['kube-system'] }],
 };
 
+export const policyBinding = (name: string, spec: object): KubernetesObject =>
+  object(POLICY_API, 'ValidatingAdmissionPolicyBinding', { name }, { spec });
+
 /** A ValidatingAdmissionPolicy, and the binding that enforces it in all namespaces. */
 export function policyObjects(
   name: string,
@@ -30,9 +33,8 @@ export function policyObjects(
   action: 'Deny' | 'Warn' = 'Deny',
   bindingFields: object = {},
 ): KubernetesObject[] {
-  const binding = { policyName: name, validationActions: [action], ...bindingFields };
   return [
     object(POLICY_API, 'ValidatingAdmissionPolicy', { name }, { spec: { failurePolicy: 'Fail', ...spec } }),
-    object(POLICY_API, 'ValidatingAdmissionPolicyBinding', { name }, { spec: binding }),
+    policyBinding(name, { policyName: name, validationActions: [action], ...bindingFields }),
   ];
 }

@@ -34,6 +34,9 @@ const VM_CLUSTER_RULES: PolicyRule[] = [
   rule('', ['resourcequotas'], ['list']),
   rule('', ['resourcequotas/status'], ['patch']),
   ...AGENT_ACCOUNT_RULES,
+  // To name the workloads that a namespace's first VM would lock out.
+  rule('apps', ['deployments', 'statefulsets', 'daemonsets'], ['list']),
+  rule('batch', ['cronjobs'], ['list']),
   // The UID of this namespace identifies the cluster.
   { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },
 ];

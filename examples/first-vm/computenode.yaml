@@ -8,7 +8,5 @@ spec:
   resources:
     vcpus: 1
     memoryMiB: 1024
-  # With these two fields, a drain moves the VM while it runs.
+  # With a model, a drain moves the running VM to a node with another CPU too.
   cpuModel: Westmere # for production, the newest model that all your nodes have
-  network:
-    mode: Nat

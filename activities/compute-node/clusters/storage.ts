@@ -112,6 +112,7 @@ export class StorageCache implements ClusterStorage {
       requestMiB: toMiB(spec?.resources?.requests?.storage),
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
+      isHostPath: volume?.spec?.hostPath && true,
       storageClass: spec?.storageClassName,
       missingClass: this.#findMissingClass(claim),
       usedBy: metadata.labels?.[USED_BY_LABEL],
@@ -314,10 +315,10 @@ function trimVolume({ metadata, spec, status }: PersistentVolume): PersistentVol
   const kept = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => key === VOLUME_RECORD_ANNOTATION || key === RECLAIM_POLICY_ANNOTATION,
   );
-  const { claimRef, nodeAffinity, persistentVolumeReclaimPolicy } = spec ?? {};
+  const { claimRef, nodeAffinity, hostPath, persistentVolumeReclaimPolicy } = spec ?? {};
   return {
     metadata: { name, uid, resourceVersion, deletionTimestamp, annotations: Object.fromEntries(kept) },
-    spec: { claimRef, nodeAffinity, persistentVolumeReclaimPolicy },
+    spec: { claimRef, nodeAffinity, hostPath, persistentVolumeReclaimPolicy },
     status: { phase: status?.phase },
   };
 }

@@ -1,5 +1,6 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
 
+import { OTHER_STORAGE } from '../../../core/compute-node/disks/claim-problems.ts';
 import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
@@ -60,11 +61,21 @@ export class VmDisks {
       const replaced = pendingRootCopy(vm) && reservedEarlierDisks(vm);
       if (replaced) await this.prepareTarget(onEarlierDisks(vm, replaced), vm);
       else if (vm.status.bootCount > 0 || hasEarlierDisk(vm)) throw goneError('spec.root', claimName);
-      else await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
+      else await this.#createClaim(vm);
     }
     for (const disk of placement.machine?.dataDisks ?? [])
       if (!(await this.#hasClaim(vm, disk.claimName)))
         throw goneError(`spec.dataDisks[${disk.name}]`, disk.claimName, ', or remove the disk from the spec');
+  }
+
+  async #createClaim(vm: PlacedVm): Promise<void> {
+    try {
+      await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
+    } catch (error) {
+      if (!isApiError(error, 'forbidden', 'invalid') || !hasNoDiskYet(vm)) throw error;
+      const message = `The claim for spec.root was refused. ${OTHER_STORAGE}. The API server says: ${error.message}`;
+      throw new StepError({ reason: 'RequestRejected', message });
+    }
   }
 
   /** The spec may not describe the source's claim, which an earlier VM or a default StorageClass can have shaped. */

@@ -1,18 +1,39 @@
 /** What a namespace needs before a pod with an agent's ServiceAccount can run in it. */
+
+import { OPT_OUT_LABEL } from '../../../core/pods/pod-security.ts';
 import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { ensure } from '../../../kubernetes/idempotent-writes.ts';
-import { namespaces } from '../../../kubernetes/resource-types.ts';
+import { namespaces, serviceAccounts } from '../../../kubernetes/resource-types.ts';
 import { ensureBoundAccount } from '../../bound-account.ts';
+import { StepError } from '../../step-runner.ts';
+import { listLockedOutWorkloads } from './locked-out.ts';
 
-/** Binds the account to the ClusterRole of the same name. */
+const MAX_NAMED = 10;
+
+/** The agents' account turns the policy on. @throws StepError if that is yet to happen, and would lock workloads out. */
+async function checkNeighbors(client: KubernetesClient, namespace: string): Promise<void> {
+  // The controller may create ServiceAccounts, but not read them.
+  const metadata = { namespace, name: AGENT_ACCOUNT };
+  if ((await ensure(client, serviceAccounts, { metadata }, { dryRun: true })) === undefined) return;
+  const names = await listLockedOutWorkloads(client, namespace);
+  if (names.length === 0) return;
+  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  throw new StepError({
+    reason: 'WouldBlockPods',
+    message: `The first VM or backup repository limits namespace ${namespace} to the Pod Security level baseline, so the pods of ${names.slice(0, MAX_NAMED).join(', ')}${more} could not start again. Use another namespace, or change these workloads. An administrator can allow such pods, which can read VM disks, with: kubectl label namespace ${namespace} ${OPT_OUT_LABEL}=true`,
+  });
+}
+
+/** Binds the account to the ClusterRole of the same name. @throws StepError if that would lock workloads out. */
 export async function prepareNamespace(
   client: KubernetesClient,
   namespace: string,
   account: string = AGENT_ACCOUNT,
 ): Promise<void> {
   try {
+    if (account === AGENT_ACCOUNT) await checkNeighbors(client, namespace);
     await ensureBoundAccount(client, namespace, account);
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;

@@ -22,6 +22,7 @@ import {
   withInitialMetadata,
 } from '../../../core/compute-node/pod-updates.ts';
 import { cutsPower } from '../../../core/compute-node/power.ts';
+import { withRecordedFence } from '../../../core/compute-node/restore/fence.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -80,7 +81,7 @@ export class QemuProvider implements VmProvider {
     const reservation = reservationOf(vm.status.migration);
     const { budgets } = this.#cache;
     const tolerations = userTolerations(vm);
-    return {
+    return withRecordedFence(vm, {
       kind: 'instance',
       ...this.#cache.describeNode(node, tolerations),
       reservation: reservation && this.#cache.describeNode(reservation.node, tolerations),
@@ -90,7 +91,7 @@ export class QemuProvider implements VmProvider {
       agent: pod && readPowerStatus(pod),
       claims: this.#disks.observe(vm),
       lacksBudget: budgets.isSynced && !isBudgetIntact(vm, budgets.get(instanceMetadata(vm))),
-    };
+    });
   }
 
   async create(vm: PlacedVm, instance: Instance, read: SecretReader): Promise<void> {

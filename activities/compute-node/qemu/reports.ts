@@ -83,6 +83,7 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   lastInterruption: z.object({ time: z.iso.datetime(), reason, message: shortText }).optional(),
   configDriveSha256: z.hash('sha256').optional(),
   rootSizeGiB: count.optional(),
+  neededGiB: count.max(65_536).optional().catch(undefined),
   growthError: z.string().optional(),
   dataDiskGrowthError: shortText.optional(),
   dataDiskAwaitingBoot: shortText.optional(),

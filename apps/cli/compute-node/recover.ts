@@ -63,7 +63,7 @@ export function addRecoverCommand(parent: Command): void {
     .argument('[names...]', 'names of the ComputeNodes (default: all VMs of the namespace that are on the node)')
     .requiredOption('--node <name>', 'the dead node')
     .option('--backup <name>', 'for one named VM: use this backup instead of the newest')
-    .option('--force', 'for a deleted Node: confirm that its machine is off')
+    .option('--force', 'for a Node deleted without the taint: confirm that its machine is off')
     .option('--dry-run', "show each VM's backup, and change nothing")
     .option('-A, --all-namespaces', 'recover the VMs of all namespaces; not with names');
   addRequestOptions(command, `${TIMEOUT_SECONDS}s`)

@@ -1,5 +1,6 @@
 /** The text of `holdfast plan`. */
 
+import { DEFAULT_STORAGE } from '../../../core/compute-node/defaults.ts';
 import type { FieldChange, StagePreview } from '../../../core/preview/types.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import { describeApplier } from '../../client/plan/applier.ts';
@@ -200,7 +201,7 @@ function describeObject(plan: ObjectPlan, members: ObjectPlan[]): Section {
 }
 
 function describeVm({ change, admission, affectedBy }: ObjectPlan, vm: NonNullable<ObjectPlan['vm']>): Section {
-  const { power, machineChange, growsDiskToGiB } = vm;
+  const { power, machineChange, growsDiskToGiB, settings } = vm;
   const moments = {
     now: `applies at this ${power}`,
     nextRestart: 'waits for the next restart',
@@ -222,6 +223,8 @@ function describeVm({ change, admission, affectedBy }: ObjectPlan, vm: NonNullab
     isUnchanged,
     headline: power === 'none' ? (isUnchanged ? CHANGES.none : idle) : effects[power],
     rows: [
+      ...underLabel('network', settings ? [settings.networkMode] : []),
+      ...underLabel('disk', settings && !settings.isExistingDisk ? [settings.storage ?? DEFAULT_STORAGE] : []),
       ...underLabel('machine', machineChange ? [`${subject} ${moments[machineChange.appliesAt]}`] : []),
       ...underLabel('disk', growsDiskToGiB === undefined ? [] : [`grows to ${growsDiskToGiB} GiB`]),
     ],

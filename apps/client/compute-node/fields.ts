@@ -1,5 +1,10 @@
 /** Describes the settings and the state of a VM, as labeled texts. */
-import { networkModeOf, requestedStorageOf, rootStorageOf } from '../../../core/compute-node/defaults.ts';
+import {
+  DEFAULT_STORAGE,
+  networkModeOf,
+  requestedStorageOf,
+  rootStorageOf,
+} from '../../../core/compute-node/defaults.ts';
 import { type EmulatedDevices, emulatedDevicesOf } from '../../../core/compute-node/emulated-devices.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
@@ -60,7 +65,7 @@ function describeRoot(vm: ComputeNode): string {
   if (root.claimName !== undefined)
     return joinParts(`existing claim ${status?.placement?.claimName ?? root.claimName}`, size);
   const storage = status?.placement === undefined ? requestedStorageOf(vm) : rootStorageOf(vm);
-  return joinParts(storage ?? 'a claim if the cluster has a default StorageClass', size, root.storageClassName);
+  return joinParts(storage ?? DEFAULT_STORAGE, size, root.storageClassName);
 }
 
 function describeDataDisks(vm: ComputeNode): string | undefined {

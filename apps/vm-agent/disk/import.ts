@@ -12,7 +12,7 @@ import { checkHeader, inspectImage } from './inspect.ts';
 import type { ReportProgress } from './progress.ts';
 import { BLOCK_BYTES, type DiskFormat, findRootDisk, GIB, rootDisk } from './root-disk.ts';
 
-export type ImageSource = Pick<VmDefinition, 'image' | 'sizeGiB'>;
+export type ImageSource = Pick<VmDefinition, 'image' | 'sizeGiB' | 'imageLimitGiB'>;
 
 interface ImportedFile {
   path: string;
@@ -39,7 +39,7 @@ export async function importDisk(
   report: ReportProgress = () => {},
 ): Promise<void> {
   if (findRootDisk(directory)) return;
-  const { image } = source;
+  const { image, imageLimitGiB = DEFAULT_MAX_GIB } = source;
   const files = importFiles(directory);
   try {
     const { path, format } = await (image.empty ? createEmpty(source, files) : fetchImage(source, files, report));
@@ -50,7 +50,9 @@ export async function importDisk(
     if (!hasCode(error, 'ENOSPC', 'EDQUOT')) throw error;
     const advice = 'Free some space, or raise spec.root.sizeGiB for a larger claim';
     const then = image.containerDisk !== undefined && !hasWholeImage(files) ? `. ${copyAgain(FIELD)}` : '';
-    throw new AgentError('NoSpace', `The storage of spec.root has no space for the image. ${advice}${then}`);
+    // The image's size is still unknown. No file exceeds DEFAULT_MAX_GIB, so a larger claim helps only below that.
+    const details = imageLimitGiB < DEFAULT_MAX_GIB ? { neededGiB: 2 * imageLimitGiB } : {};
+    throw new AgentError('NoSpace', `The storage of spec.root has no space for the image. ${advice}${then}`, details);
   }
 }
 
@@ -63,11 +65,8 @@ async function createEmpty({ sizeGiB }: ImageSource, files: ImportFiles): Promis
   return { path: files.partial, format: 'qcow2' };
 }
 
-async function fetchImage(
-  { image, sizeGiB }: ImageSource,
-  files: ImportFiles,
-  report: ReportProgress,
-): Promise<ImportedFile> {
+async function fetchImage(source: ImageSource, files: ImportFiles, report: ReportProgress): Promise<ImportedFile> {
+  const { image, sizeGiB } = source;
   const field = fileField(FIELD, image);
   const path = await fetchFile({
     field: FIELD,
@@ -78,16 +77,21 @@ async function fetchImage(
       limitOf(`${field} unpacks to`, checkHeader(header, `${field}: the unpacked image`), sizeGiB),
     report,
   });
-  return { path, format: await checkAndResize(path, field, sizeGiB) };
+  return { path, format: await checkAndResize(path, field, source) };
 }
 
-async function checkAndResize(path: string, field: string, sizeGiB?: number): Promise<DiskFormat> {
+async function checkAndResize(
+  path: string,
+  field: string,
+  { sizeGiB, imageLimitGiB }: ImageSource,
+): Promise<DiskFormat> {
   const { format, virtualBytes } = await inspectImage(path, field);
   const bytes = sizeGiB === undefined ? virtualBytes : sizeGiB * GIB;
-  if (bytes < virtualBytes) {
-    const needed = Math.ceil(virtualBytes / GIB);
-    throw new AgentError('DiskTooSmall', `spec.root.sizeGiB is ${sizeGiB}, but the image needs at least ${needed}`);
-  }
+  const neededGiB = Math.ceil(virtualBytes / GIB);
+  if (bytes < virtualBytes)
+    throw new AgentError('DiskTooSmall', `spec.root.sizeGiB is ${sizeGiB}, but the image needs at least ${neededGiB}`);
+  if (imageLimitGiB !== undefined && neededGiB > imageLimitGiB)
+    throw new AgentError('DiskTooSmall', `The image needs a claim with room for ${neededGiB} GiB`, { neededGiB });
   if (format === 'raw') {
     await truncate(path, Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES);
     return format;

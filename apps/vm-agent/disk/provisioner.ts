@@ -28,12 +28,15 @@ export class DiskProvisioner {
   }
 
   /** Starts an import if one is due, and returns at once. */
-  ensure({ image, sizeGiB, requireDisk, adoptedBy }: VmDefinition, request?: PowerRequest): DiskObservation {
+  ensure(
+    { image, sizeGiB, imageLimitGiB, requireDisk, adoptedBy }: VmDefinition,
+    request?: PowerRequest,
+  ): DiskObservation {
     const directory = this.#directory;
     if (!this.#runner.isRunning) {
       if (findRootDisk(directory)) return { state: 'ready' };
       if (requireDisk) return { state: 'failed', cause: adoptedBy === undefined ? LOST_DISK : NO_EXISTING_DISK };
     }
-    return this.#runner.poll({ field: 'spec.image', directory, image, sizeGiB }, request);
+    return this.#runner.poll({ field: 'spec.image', directory, image, sizeGiB, imageLimitGiB }, request);
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the interface that the CNI plugin created. */
 
-import type { NetworkMode } from '../../../crds/compute/machine.ts';
+import type { NetworkMode } from '../../../core/compute-node/pod-network.ts';
 import { type InterfaceAddresses, type Route, subnetOf, UNSPECIFIED_ADDRESS } from './addresses.ts';
 import { runProgram } from './run-program.ts';
 

@@ -1,8 +1,8 @@
 /** The privileged part of the modes with a TAP device. It runs in an init container, as root with NET_ADMIN. */
 import { VM_USER } from '../../../core/compute-node/pod/layout.ts';
 import { probeOfAgent } from '../../../core/compute-node/pod/probes.ts';
+import type { NetworkMode } from '../../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import type { NetworkMode } from '../../../crds/compute/machine.ts';
 import { messageOf } from '../../agent-common/failure.ts';
 import { log } from '../../agent-common/log.ts';
 import { PRIVATE_NETWORK } from './addresses.ts';

@@ -7,7 +7,7 @@ import { findGuestFault, isInRebootLoop } from '../health/faults.ts';
 import { pendingRestart } from './decide.ts';
 import type { Boot, IoError, PowerObservation, PowerState } from './types.ts';
 
-export type Summary = Pick<PowerStatus, 'state' | 'reason' | 'message'>;
+export type Summary = Pick<PowerStatus, 'state' | 'reason' | 'message' | 'neededGiB'>;
 
 const CRASH_LOOP_COUNT = 5;
 

@@ -20,6 +20,8 @@ export interface MachineInput {
   networkArguments: readonly string[];
   /** Absent for a new boot. */
   videoMemoryMiB?: number;
+  /** False for a guest that was booted without one. */
+  hasSerialNumber?: boolean;
 }
 
 /** Versioned, so that guests see the same hardware after a qemu upgrade. */
@@ -90,6 +92,7 @@ export function machineArguments(input: MachineInput): string[] {
     ['-smp', `${vcpus},sockets=1`],
     ['-m', `${memoryKiB}k`, '-object', JSON.stringify(memory)],
     ['-uuid', uuid],
+    input.hasSerialNumber === false ? [] : ['-smbios', `type=1,serial=${uuid}`],
     // Nothing would wake a suspended guest.
     ['-global', 'ICH9-LPC.disable_s3=1', '-global', 'ICH9-LPC.disable_s4=1'],
     // The boot loaders of cloud images expect a display adapter.

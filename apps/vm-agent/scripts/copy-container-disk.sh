@@ -10,7 +10,12 @@ umask 007
 fail() {
   rm -f import.partial
   echo "$field.containerDisk: $1" >&2
-  exit 1
+  exit "${2:-1}"
+}
+
+# The controller knows 28 as IMAGE_TOO_LARGE_EXIT_CODE. A file system keeps up to a tenth for itself.
+failure_code() {
+  if [ "$size" -gt $(($(stat -f -c '%b * %S' .) * 9 / 10)) ]; then echo 28; else echo 1; fi
 }
 
 if [ -n "$cdrom" ]; then
@@ -35,6 +40,6 @@ part_mib=32
 size=$(stat -L -c %s "$1")
 for start in $(seq 0 $part_mib $((size / 1048576))); do
   dd if="$1" of=import.partial bs=1M skip="$start" seek="$start" count=$part_mib iflag=fullblock conv=notrunc,fsync status=none ||
-    fail 'the disk file could not be copied; check spec.root.sizeGiB and the free space'
+    fail 'the disk file could not be copied; check spec.root.sizeGiB and the free space' "$(failure_code)"
 done
 mv import.partial import.received

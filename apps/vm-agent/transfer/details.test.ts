@@ -45,8 +45,15 @@ test('the hardware is read from the arguments of this agent and of 0.2', () => {
     copiesScreenToSerial: true,
     hasTablet: true,
     hasWatchdog: true,
+    hasSerialNumber: true,
     videoMemoryMiB: 16,
   });
+});
+
+test('a guest has its UUID as its serial number, unless it was booted without one', () => {
+  expect(current).toContain(`type=1,serial=${uuid}`);
+  expect(machineArguments({ ...INPUT, hasSerialNumber: false })).not.toContain('-smbios');
+  expect(parseOffer(offerWith(readHardware(current))).live?.hardware.hasSerialNumber).toBe(true);
 });
 
 /** As 0.3 to 0.6 have written it. */

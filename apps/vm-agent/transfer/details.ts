@@ -146,6 +146,7 @@ const OFFER = object({
         hasGuestAgentPort: flag,
         videoMemoryMiB: oneOf(4, 16),
         hasCdromDrive: optional(flag),
+        hasSerialNumber: optional(flag),
         mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
         mtu: port,
         isQueueResetOff: flag,

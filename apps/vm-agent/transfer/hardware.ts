@@ -26,6 +26,8 @@ export interface Hardware extends Card {
   diskBus?: 'SATA';
   guestOS?: 'Windows';
   hasCdromDrive?: boolean;
+  /** Absent for a guest that 0.9 or earlier has booted. */
+  hasSerialNumber?: boolean;
   /** They are not copied. Absent if there is none. */
   dataDisks?: GuestDataDisk[];
 }
@@ -55,6 +57,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     diskBus: diskBusOf(qemuArguments),
     guestOS: guestOSOf(qemuArguments),
     hasCdromDrive: hasCdromDrive(qemuArguments) || undefined,
+    hasSerialNumber: first('-smbios') !== '' || undefined,
     dataDisks: dataDisks.length > 0 ? dataDisks : undefined,
   };
 }

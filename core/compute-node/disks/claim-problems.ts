@@ -5,25 +5,29 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
 import { conditionOf } from '../../pods/predicates.ts';
 import type { Instance } from '../observation.ts';
-import { explainMissingClass, rootDiskOf } from './disk.ts';
+import { explainMissingClass, hasNoDiskYet, rootDiskOf } from './disk.ts';
 
 /** Attaching a cloud disk often takes half a minute. */
 const MOUNT_GRACE_MS = 60_000;
 
+export const OTHER_STORAGE = 'For other storage, set spec.root.storageClassName, or spec.root.storage: NodeLocal';
+
 /** `message` is the scheduler's. */
 export function explainUnschedulable(
-  { spec }: ComputeNode,
+  vm: ComputeNode,
   { claims = [] }: Pick<Instance, 'claims'>,
   message = 'The pod cannot be scheduled',
 ): string {
   const { name, isManaged, missingClass } = claims.find((claim) => claim.missingClass !== undefined) ?? {};
   if (missingClass !== undefined) {
-    const field = isManaged && missingClass === spec.root.storageClassName ? 'spec.root.storageClassName: ' : '';
+    const field = isManaged && missingClass === vm.spec.root.storageClassName ? 'spec.root.storageClassName: ' : '';
     return field + explainMissingClass(missingClass, name);
   }
-  const unbound = claims.find((claim) => !claim.isManaged && claim.capacityMiB === undefined);
-  if (unbound === undefined) return message;
-  return `PersistentVolumeClaim ${unbound.name} has no volume yet. See its events. The scheduler says: ${message}`;
+  const unbound = claims.filter(({ capacityMiB }) => capacityMiB === undefined);
+  const claim = unbound.find((each) => !each.isManaged) ?? (hasNoDiskYet(vm) ? unbound[0] : undefined);
+  if (claim === undefined) return message;
+  const advice = claim.isManaged ? ` ${OTHER_STORAGE}.` : '';
+  return `PersistentVolumeClaim ${claim.name} has no volume yet. See its events.${advice} The scheduler says: ${message}`;
 }
 
 /** The kubelet mounts the volumes before it creates the sandbox, and only events say why it cannot. */

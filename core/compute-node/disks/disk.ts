@@ -39,6 +39,8 @@ export interface VolumeClaim {
   capacityMiB?: number;
   /** The nodes that can reach its volume. Absent if all can. */
   nodeTerms?: NodeSelectorTerm[];
+  /** Its volume is a directory of whichever node mounts it. */
+  isHostPath?: true;
   storageClass?: string;
   /** The StorageClass that it names, if that does not exist and the claim has no volume. */
   missingClass?: string;

@@ -8,9 +8,16 @@ const MAX_MIB = 2 ** 31 - 1;
 /** Most cloud images fit, and the claim has 10Gi. */
 const DEFAULT_ROOM_GIB = 9;
 
-/** The room for the root disk in a new claim. Without `sizeGiB`, the disk has the size of its image, which only the agent learns. */
-export const rootRoomGiB = ({ spec, status }: ComputeNode): number =>
+/** A CD is stored beside the root disk, and the largest installers have 7 GiB. */
+const CD_ROOM_GIB = 8;
+
+/** Without `sizeGiB`, the disk has the size of its image, which only the agent learns. */
+export const imageRoomGiB = ({ spec, status }: ComputeNode): number =>
   spec.root.sizeGiB ?? Math.max(DEFAULT_ROOM_GIB, status?.imageSizeGiB ?? 0, status?.rootSizeGiB ?? 0);
+
+/** The room for the root disk in a new claim. Only a manifest that asks for a claim has counted its CD. */
+export const rootRoomGiB = (vm: ComputeNode): number =>
+  imageRoomGiB(vm) + (vm.spec.cdrom !== undefined && vm.spec.root.storage === undefined ? CD_ROOM_GIB : 0);
 
 export const volumeClaimGiBFor = (diskGiB: number): number => Math.ceil((diskGiB * (100 + OVERHEAD_PERCENT)) / 100);
 

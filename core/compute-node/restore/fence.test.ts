@@ -6,6 +6,7 @@ import { toVmFacts } from '../audit/facts.ts';
 import { noteFacts } from '../audit/notes.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
+import { withRecordedFence } from './fence.ts';
 import { applyRecoverCommand } from './recover.ts';
 
 const SHARED = { name: 'root', capacityMiB: 1 };
@@ -69,6 +70,7 @@ test.for<[string, Situation, string | RegExp]>([
   ['it is pinned', { spec: { placement: { nodeName: 'n' } } }, 'because spec.placement.nodeName'],
   ['its root disk is node-local', { placement: { claimName: undefined } }, 'data of spec.root.'],
   ['its root claim is local', { instance: { claims: [{ ...SHARED, ...ON_NODE }] } }, 'data of spec.root.'],
+  ['its root claim is a hostPath', { instance: { claims: [{ ...SHARED, isHostPath: true }] } }, 'data of spec.root.'],
   [
     'a data disk is local',
     {
@@ -99,6 +101,19 @@ test.for<[string, Situation, Recovery['phase']]>([
   ['the claims are not listed yet', { instance: { claims: undefined } }, 'Pending'],
 ])('once %s, a recovery that has begun is %s', ([, situation, phase]) => {
   expect(plan({ ...situation, status: { recovery: AUTOMATIC } }).status.recovery?.phase).toBe(phase);
+});
+
+test('a fence outlasts the Node and the controller, unless the node was back or could have run the pod', () => {
+  const recorded = (situation?: Situation) =>
+    plan({ spec: { recoveryPolicy: 'Manual' }, ...situation }).status.fencedNode;
+  expect(recorded()).toBe('n');
+  expect(recorded({ instance: { pod: scenario({}).pod } })).toBeUndefined();
+  expect(recorded({ status: { fencedNode: 'n' }, instance: { isOutOfService: false } })).toBeUndefined();
+  const afterRestart = (fencedNode?: string) => {
+    const { vm, instance } = fenced({ status: { fencedNode }, instance: { node: 'Missing', isOutOfService: false } });
+    return planVm(vm, withRecordedFence(vm, instance), OPTIONS).status.recovery?.phase;
+  };
+  expect(['n', 'other', undefined].map(afterRestart)).toEqual(['Pending', undefined, undefined]);
 });
 
 test('a command takes over, even if it was sent before the recovery began, and then ignores the policy', () => {

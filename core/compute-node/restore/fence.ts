@@ -3,6 +3,7 @@
  * the VM the disks that it has.
  */
 
+import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { Recovery } from '../../../crds/compute/recovery.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
@@ -32,6 +33,19 @@ export function followFence(vm: Vm, observation: VmObservation): Recovery | unde
     lastCommandAt: last?.lastCommandAt ?? NO_COMMAND_YET,
   };
 }
+
+/**
+ * Returns `status.fencedNode`, which outlasts the Node and the controller's cache. While the pod exists, the node could
+ * still return and start it unseen.
+ */
+export const recordFence = ({ node }: Placement, instance: Instance): string | undefined =>
+  instance.isOutOfService && (instance.node === 'Missing' || instance.pod === undefined) ? node : undefined;
+
+/** A deleted Node that the status records as fenced is out of service, as if the controller had seen it go. */
+export const withRecordedFence = ({ status }: StoredVm, instance: Instance): Instance =>
+  instance.node === 'Missing' && status.fencedNode === status.placement.node
+    ? { ...instance, isOutOfService: true }
+    : instance;
 
 /** Keeps what earlier recoveries have recorded about the VM's disks. */
 export const requestRecovery = (last: Recovery | undefined, node: string): Omit<Recovery, 'lastCommandAt'> => ({

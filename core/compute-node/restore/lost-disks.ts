@@ -13,13 +13,14 @@ import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 
 /**
- * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume without node affinity
- * survives: it may be a shared mount, whose data is newer than any backup.
+ * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume is shared only
+ * if its node affinity says so.
  */
 function isLost(claim: VolumeClaim | undefined, node: string): boolean {
   if (claim === undefined || claim.isTerminating || claim.capacityMiB === undefined) return true;
   const [term, ...others] = claim.nodeTerms ?? [];
-  return term !== undefined && others.length === 0 && isOneNode(term, node);
+  if (term === undefined) return claim.isHostPath === true;
+  return others.length === 0 && isOneNode(term, node);
 }
 
 /** The disks of the placement that `vm.spec` still has, under the names that it gives them. */

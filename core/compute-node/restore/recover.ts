@@ -71,7 +71,7 @@ function isStuck({ status }: StoredVm, { pod, node, restorePod }: Instance): boo
 function findRefusal(vm: StoredVm, instance: Instance, { node, force }: RecoverCommand): string | undefined {
   const { placement } = vm.status;
   if (placement.node !== node) return `node: the VM is on node ${placement.node}, not on ${node}`;
-  if (instance.node === 'Missing' && !force)
+  if (instance.node === 'Missing' && !instance.isOutOfService && !force)
     return `force: Node ${node} is deleted, but that does not stop its guests. Make sure that the machine is off, and then use --force`;
   if (!instance.isFenced)
     return `node: ${node} may still be running the VM. Power it off, wait until it is not ready, and have an administrator run: kubectl taint node ${node} ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;

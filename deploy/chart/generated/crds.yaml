@@ -8483,7 +8483,7 @@ spec:
                         - Reserved
                         - Bound
                         - Releasing
-                      description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                      description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                     placedAt:
                       type: string
                       maxLength: 64
@@ -9354,7 +9354,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -9604,7 +9604,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -10168,7 +10168,7 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                         placedAt:
                           type: string
                           maxLength: 64
@@ -10484,7 +10484,7 @@ spec:
                                 - Reserved
                                 - Bound
                                 - Releasing
-                              description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                              description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                             placedAt:
                               type: string
                               maxLength: 64
@@ -10723,6 +10723,10 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                fencedNode:
+                  description: The VM's node, while that is out of service. It stays if the Node is then deleted.
+                  type: string
+                  maxLength: 253
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

@@ -1039,6 +1039,20 @@ vms:
       - holdfast-vm-agent
       - holdfast-restic
   - apiGroups:
+      - apps
+    resources:
+      - deployments
+      - statefulsets
+      - daemonsets
+    verbs:
+      - list
+  - apiGroups:
+      - batch
+    resources:
+      - cronjobs
+    verbs:
+      - list
+  - apiGroups:
       - ""
     resources:
       - namespaces

@@ -114,6 +114,20 @@ rules:
       - holdfast-vm-agent
       - holdfast-restic
   - apiGroups:
+      - apps
+    resources:
+      - deployments
+      - statefulsets
+      - daemonsets
+    verbs:
+      - list
+  - apiGroups:
+      - batch
+    resources:
+      - cronjobs
+    verbs:
+      - list
+  - apiGroups:
       - ""
     resources:
       - namespaces

@@ -46,46 +46,46 @@ spec:
       expression: ([dyn(object).spec] + variables.containers).filter(each, has(each.securityContext)).map(each, each.securityContext)
   validations:
     - expression: "!object.spec.?hostNetwork.orValue(false)"
-      message: At the Pod Security level baseline, a pod may not set hostNetwork.
+      message: At the Pod Security level baseline, a pod may not set hostNetwork. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: "!object.spec.?hostPID.orValue(false)"
-      message: At the Pod Security level baseline, a pod may not set hostPID.
+      message: At the Pod Security level baseline, a pod may not set hostPID. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: "!object.spec.?hostIPC.orValue(false)"
-      message: At the Pod Security level baseline, a pod may not set hostIPC.
+      message: At the Pod Security level baseline, a pod may not set hostIPC. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: object.spec.?volumes.orValue([]).all(volume, !has(volume.hostPath))
-      message: At the Pod Security level baseline, a pod may not have a hostPath volume.
+      message: At the Pod Security level baseline, a pod may not have a hostPath volume. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, !s.?privileged.orValue(false))
-      message: At the Pod Security level baseline, a pod may not set securityContext.privileged.
+      message: At the Pod Security level baseline, a pod may not set securityContext.privileged. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, !s.?windowsOptions.?hostProcess.orValue(false))
-      message: At the Pod Security level baseline, a pod may not set securityContext.windowsOptions.hostProcess.
+      message: At the Pod Security level baseline, a pod may not set securityContext.windowsOptions.hostProcess. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, s.?capabilities.?add.orValue([]).all(name, name in ["AUDIT_WRITE","CHOWN","DAC_OVERRIDE","FOWNER","FSETID","KILL","MKNOD","NET_BIND_SERVICE","SETFCAP","SETGID","SETPCAP","SETUID","SYS_CHROOT"]))
-      message: At the Pod Security level baseline, a pod may not add other capabilities than AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD, NET_BIND_SERVICE, SETFCAP, SETGID, SETPCAP, SETUID, SYS_CHROOT.
+      message: At the Pod Security level baseline, a pod may not add other capabilities than AUDIT_WRITE, CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, MKNOD, NET_BIND_SERVICE, SETFCAP, SETGID, SETPCAP, SETUID, SYS_CHROOT. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: '!object.spec.?hostUsers.orValue(true) || variables.securityContexts.all(s, s.?procMount.orValue("Default") == "Default")'
-      message: "At the Pod Security level baseline, a pod may not change securityContext.procMount without hostUsers: false."
+      message: "At the Pod Security level baseline, a pod may not change securityContext.procMount without hostUsers: false. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true."
       reason: Forbidden
     - expression: variables.securityContexts.all(s, s.?sysctls.orValue([]).all(sysctl, sysctl.name in ["kernel.shm_rmid_forced","net.ipv4.ip_local_port_range","net.ipv4.ip_local_reserved_ports","net.ipv4.ip_unprivileged_port_start","net.ipv4.ping_group_range","net.ipv4.tcp_fin_timeout","net.ipv4.tcp_keepalive_intvl","net.ipv4.tcp_keepalive_probes","net.ipv4.tcp_keepalive_time","net.ipv4.tcp_notsent_lowat","net.ipv4.tcp_rmem","net.ipv4.tcp_slow_start_after_idle","net.ipv4.tcp_syncookies","net.ipv4.tcp_wmem"]))
-      message: At the Pod Security level baseline, a pod may not set an unsafe sysctl.
+      message: At the Pod Security level baseline, a pod may not set an unsafe sysctl. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, s.?seLinuxOptions.?user.orValue("") == "" && s.?seLinuxOptions.?role.orValue("") == "" && s.?seLinuxOptions.?type.orValue("") in ["","container_t","container_init_t","container_kvm_t","container_engine_t"])
-      message: At the Pod Security level baseline, a pod may not set a user, a role or a custom type in securityContext.seLinuxOptions.
+      message: At the Pod Security level baseline, a pod may not set a user, a role or a custom type in securityContext.seLinuxOptions. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, !has(s.seccompProfile) || s.seccompProfile.type in ["RuntimeDefault","Localhost"])
-      message: At the Pod Security level baseline, a pod may not have an unconfined securityContext.seccompProfile.
+      message: At the Pod Security level baseline, a pod may not have an unconfined securityContext.seccompProfile. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.securityContexts.all(s, !has(s.appArmorProfile) || s.appArmorProfile.type in ["RuntimeDefault","Localhost"])
-      message: At the Pod Security level baseline, a pod may not have an unconfined securityContext.appArmorProfile.
+      message: At the Pod Security level baseline, a pod may not have an unconfined securityContext.appArmorProfile. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: object.metadata.?annotations.orValue({}).all(key, !key.startsWith("container.apparmor.security.beta.kubernetes.io/") || object.metadata.annotations[key].matches("^(runtime/default)?$|^localhost/"))
-      message: At the Pod Security level baseline, a pod may not turn off AppArmor in an annotation.
+      message: At the Pod Security level baseline, a pod may not turn off AppArmor in an annotation. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
     - expression: variables.containers.all(c, [c.?startupProbe, c.?readinessProbe, c.?livenessProbe, c.?lifecycle.?postStart, c.?lifecycle.?preStop].all(h, h.?httpGet.?host.orValue("") == "" && h.?tcpSocket.?host.orValue("") == ""))
-      message: At the Pod Security level baseline, a pod may not name a host in a probe or a lifecycle handler.
+      message: At the Pod Security level baseline, a pod may not name a host in a probe or a lifecycle handler. This level protects the disks of VMs in a namespace that has had a VM or a backup repository. An administrator can lift it with the namespace label holdfast.dev/allow-privileged-pods=true.
       reason: Forbidden
   paramKind:
     apiVersion: v1
@@ -105,6 +105,28 @@ spec:
   paramRef:
     name: holdfast-vm-agent
     parameterNotFoundAction: Allow
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: holdfast-baseline-vms-check
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  policyName: holdfast-baseline-vms
+  validationActions:
+    - Deny
+  paramRef:
+    namespace: holdfast-vm-system
+    name: holdfast-vm-agent
+    parameterNotFoundAction: Allow
+  matchResources:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector:
+      matchLabels:
+        holdfast.dev/baseline-check: "true"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -1,8 +1,8 @@
 /** The disks of real guests through resizes, deletions and restores. The tests of each suite depend on their order. */
 import { describe, expect, test } from 'vitest';
-import { GuestVm } from '../../../tools/devstack/vm/guest-vm.ts';
+import { GuestVm, NO_SETTINGS } from '../../../tools/devstack/vm/guest-vm.ts';
 import { expectResize, expectRestore, expectReuse, waitForCondition } from './disk-scenarios.ts';
-import { bootVm, expectDataToSurvive, type VmFixture } from './fixture.ts';
+import { bootVm, ERASE_AT_ONCE, expectDataToSurvive, type VmFixture } from './fixture.ts';
 
 export function testDisks(fixture: VmFixture): void {
   const createClaim = (name: string) =>
@@ -12,6 +12,16 @@ export function testDisks(fixture: VmFixture): void {
       metadata: { name },
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     });
+
+  test('a VM without settings boots in a claim, in Nat mode, and has its UUID as its serial number', async () => {
+    const vm = await bootVm(fixture, 'plain', { ...NO_SETTINGS, ...ERASE_AT_ONCE });
+    const { uuid, podName, rootStorage } = await vm.status();
+    expect(rootStorage).toBe('PersistentVolumeClaim');
+    expect((await fixture.get('pvc', podName!)).spec.resources.requests.storage).toBe('10Gi');
+    expect(await vm.run('ip address')).toContain('192.0.2.15');
+    expect(await vm.run('cat /sys/class/dmi/id/product_serial')).toBe(uuid);
+    await vm.delete();
+  });
 
   describe.each([
     ['local', { storage: 'NodeLocal' }],

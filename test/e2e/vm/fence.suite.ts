@@ -20,6 +20,9 @@ export function testFence(fixture: VmFixture): void {
       accessModes: ['ReadWriteOnce'],
       capacity: { storage: '2Gi' },
       hostPath: { path },
+      nodeAffinity: {
+        required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/os', operator: 'Exists' }] }] },
+      },
     };
     await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'shared' }, spec });
   }

@@ -74,10 +74,12 @@ test('they end with the taint, begin again with the next, and outlast the Node',
     );
 });
 
-test('the deleted Node still counts as fenced, and the command serves a VM that has stayed', async () => {
+test('the deleted Node still counts as fenced after a restart, and the command serves a VM that has stayed', async () => {
+  await plane.controllers.at(-1)!.kill();
+  await plane.startController();
   await plane.patchVm('manual', { recoveryPolicy: 'Reattach' });
   await plane.whenStatus('manual', { ...RUNNING, placement: { node: 'node-2' }, recovery: { isAutomatic: true } });
-  const output = await plane.holdfast('vm', 'recover', 'db', 'commanded', '--node=node-1', '--force');
+  const output = await plane.holdfast('vm', 'recover', 'db', 'commanded', '--node=node-1');
   expect(output).toContain('already recovered');
   expect(output).toContain('computenode/commanded recovered with its own disks, and is Running on node node-2');
 });

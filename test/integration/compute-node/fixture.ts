@@ -5,6 +5,7 @@ import { expect, vi } from 'vitest';
 import { parse } from 'yaml';
 import { NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { vmBaselinePolicyObjects } from '../../../deploy/manifests/baseline-policy.ts';
 import { vmAccessObjects } from '../../../deploy/manifests/vm-rbac.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
@@ -144,11 +145,11 @@ function vmOperations({ client }: VmCluster) {
   return {
     findVm,
     whenGone,
-    /** The API server sets the defaults, which differ between releases. */
+    /** The API server sets the defaults, which differ between releases. Only a VM that names its mode migrates live. */
     createVm: (name: string, spec: object = {}) =>
       client.create(computeNodes, {
         ...computeNode(name),
-        spec: { ...MINIMAL, ...spec } as never,
+        spec: { ...MINIMAL, ...spec, network: { mode: 'Bridge', ...fieldsOf(fieldsOf(spec).network) } } as never,
         metadata: refOf(name),
       }),
     patchVm: (name: string, spec: object) => client.patch(computeNodes, refOf(name), mergePatch({}, { spec })),

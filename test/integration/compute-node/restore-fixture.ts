@@ -65,7 +65,7 @@ export function createVolume(plane: VmCluster, storageClassName: string, options
     nodeAffinity,
     capacity: { storage: '2Gi' },
     accessModes,
-    hostPath: { path: '/unused' },
+    ...(node ? { hostPath: { path: '/unused' } } : { nfs: { server: 'unused.invalid', path: '/unused' } }),
   };
   return plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: randomUUID() }, spec });
 }

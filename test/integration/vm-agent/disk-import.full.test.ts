@@ -1,5 +1,6 @@
 /** Image imports, with real qemu-img and a local web server. */
-import { execFileSync } from 'node:child_process';
+
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   mkdirSync,
@@ -17,6 +18,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { importDisk } from '../../../apps/vm-agent/disk/import.ts';
 import { GIB } from '../../../apps/vm-agent/disk/root-disk.ts';
+import { IMAGE_TOO_LARGE_EXIT_CODE } from '../../../core/compute-node/protocol.ts';
 import { onPath } from '../../../tools/devstack/prerequisites.ts';
 import { run } from '../../../tools/devstack/run.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -143,6 +145,14 @@ describeWith([...HOST_POD_PREREQUISITES, XZ], 'disk import', () => {
     await Promise.all([pod.stop('agent'), pod.stop('vm')]);
   });
 
+  test('an image above the limit is refused with the room that it needs, and one within it keeps its size', async () => {
+    const content = await createImage('-f qcow2', '12G');
+    const image = { url: await serve((_, response) => response.end(content)), sha256: sha256Of(content) };
+    await expect(importDisk(state, { image, imageLimitGiB: 9 })).rejects.toMatchObject({ details: { neededGiB: 12 } });
+    await importDisk(state, { image, imageLimitGiB: 13 });
+    expect(await virtualSize('root.qcow2')).toBe(12 * GIB);
+  });
+
   test("an import ignores the files of another import, and keeps the user's files", async () => {
     for (const name of ['import.verified', 'import.unpacked', 'import.csv'])
       writeFileSync(join(state, name), rawDisk());
@@ -209,20 +219,33 @@ describeWith([...HOST_POD_PREREQUISITES, XZ], 'disk import', () => {
 });
 
 describeWith([ROOT], 'disk import on small storage', () => {
-  async function importTo(storageMiB: number, disk: Buffer): Promise<string> {
+  async function mountStorage(storageMiB: number): Promise<string> {
     const storage = mkdtempSync(join(tmpdir(), 'holdfast-storage-'));
     await run('mount', ['-t', 'tmpfs', '-o', `size=${storageMiB}m`, 'tmpfs', storage]);
     onTestFinished(async () => {
       await run('umount', ['--lazy', storage]);
       rmSync(storage, { recursive: true });
     });
-    await importDisk(storage, { image: await serveImage(gzipSync(disk, { level: 1 })) });
+    return storage;
+  }
+
+  async function importTo(storageMiB: number, disk: Buffer, imageLimitGiB?: number): Promise<string> {
+    const storage = await mountStorage(storageMiB);
+    await importDisk(storage, { image: await serveImage(gzipSync(disk, { level: 1 })), imageLimitGiB });
     return sha256Of(readFileSync(join(storage, 'root.raw')));
   }
 
   test('a disk that fits is unpacked, although the archive does not fit next to it', async () => {
     const disk = rawDisk(40 * MIB);
     expect(await importTo(44, disk)).toBe(sha256Of(disk));
+  });
+
+  test('an image that fills a claim of a guessed size asks for a larger one', async () => {
+    const disk = Buffer.alloc(8 * MIB, '55aa', 'hex');
+    await expect(importTo(4, disk, 9)).rejects.toMatchObject({ details: { neededGiB: 18 } });
+    writeFileSync(join(state, 'disk'), disk);
+    const copy = spawnSync('busybox', ['sh', join(SCRIPTS, 'copy-container-disk.sh'), state, await mountStorage(4)]);
+    expect(copy.status).toBe(IMAGE_TOO_LARGE_EXIT_CODE);
   });
 
   test('a disk that does not fit gives NoSpace', async () => {

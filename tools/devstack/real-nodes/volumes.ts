@@ -5,7 +5,7 @@ import { type ApiCall, createIfAbsent } from '../api.ts';
 import type { NodeSettings } from './node-config.ts';
 
 const STORAGE_CLASS = 'local';
-const VOLUMES_PER_NODE = 16;
+const VOLUMES_PER_NODE = 32;
 export const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class';
 
 export interface VolumeSet {

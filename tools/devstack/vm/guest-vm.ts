@@ -1,4 +1,5 @@
 /** A ComputeNode that runs the test guest, in the default namespace of a devstack with real nodes. */
+
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
 import type {
@@ -8,6 +9,7 @@ import type {
 } from '../../../core/compute-node/commands.ts';
 import { AGENT_CONTAINER, VM_CONTAINER } from '../../../core/compute-node/names.ts';
 import { CONSOLE_LOG_EXEC } from '../../../core/compute-node/pod/console.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../../crds/api.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, VmPhase } from '../../../crds/compute/compute-node-status.ts';
@@ -34,7 +36,7 @@ export const NO_SETTINGS = { root: { storage: undefined }, network: { mode: unde
  * The fields of `spec` replace those of a minimal VM. Unless they say otherwise, its disk is node-local and its guest has the
  * pod's address, because most tests look at both from outside, and the devstack's volumes are not reused.
  */
-export const guestManifest = (name: string, spec: object & { root?: object; network?: object } = {}): object => ({
+export const guestManifest = (name: string, spec: object = {}): object => ({
   apiVersion: COMPUTE_API_VERSION,
   kind: COMPUTE_NODE.kind,
   metadata: { name },
@@ -42,8 +44,8 @@ export const guestManifest = (name: string, spec: object & { root?: object; netw
     image: { containerDisk: VM_IMAGES.guest },
     resources: { vcpus: 1, memoryMiB: GUEST_MEMORY_MIB },
     ...spec,
-    root: { storage: 'NodeLocal', ...spec.root },
-    network: { mode: 'Bridge', ...spec.network },
+    root: { storage: 'NodeLocal', ...fieldsOf(fieldsOf(spec).root) },
+    network: { mode: 'Bridge', ...fieldsOf(fieldsOf(spec).network) },
   },
 });
 

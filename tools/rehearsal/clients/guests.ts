@@ -102,7 +102,7 @@ export class Guests implements Client {
     this.#uptime = new Uptime(guest, await this.db.waitForBoot(), this.#ledger);
   }
 
-  /** `archive` has the defaults, with which a stopped VM must leave a drained node too. */
+  /** `archive` has the default `migration`, with which a stopped VM must leave a drained node too. */
   async create({ name }: GuestVm): Promise<void> {
     const dbSpec = { ...readFirstVmSettings(), image: { containerDisk: BUSY_GUEST_IMAGE } };
     const [labels, spec] = name === this.db.name ? [BACKED_UP, dbSpec] : [{}, {}];

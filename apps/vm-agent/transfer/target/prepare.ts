@@ -98,6 +98,7 @@ async function guestArguments(
     configDrive: configDrivePath(directories.run),
     networkArguments: networkArguments(network.netdev(), hardware),
     videoMemoryMiB: hardware.videoMemoryMiB,
+    hasSerialNumber: hardware.hasSerialNumber ?? false,
   });
   return [
     devices,
