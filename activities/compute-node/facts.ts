@@ -1,4 +1,5 @@
 /** Collects the facts for a VM's notes. */
+
 import { findEditors } from '../../core/audit/editors.ts';
 import {
   type BackupFacts,
@@ -8,6 +9,7 @@ import {
   toVmFacts,
   type VmFacts,
 } from '../../core/compute-node/audit/facts.ts';
+import { listInClaims } from '../../core/compute-node/disks/data-disk-kinds.ts';
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { isPlaced, type Vm } from '../../core/compute-node/observation.ts';
@@ -57,7 +59,7 @@ async function readDisks(
   const disks = {
     root: diskName(root),
     node: root.diskId && placement.node,
-    dataClaims: placement.machine?.dataDisks?.map(({ claimName }) => claimName) ?? [],
+    dataClaims: listInClaims(placement.machine).map(({ claimName }) => claimName),
   };
   if (step === 'removeVmFinalizer') return { ...disks, outcome: 'LeftBehind' };
   if (step !== 'releaseVm' || connection === undefined || observation.kind !== 'instance') return undefined;

@@ -11,6 +11,7 @@ import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { mayBorrowQuota } from '../../core/compute-node/migration/quota-loan.ts';
 import { FINALIZER, POLICY_CHECKED_ANNOTATION } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
+import { pendingCarry } from '../../core/compute-node/restore/carry.ts';
 import { restoreStateOf, staysOnNode } from '../../core/compute-node/restore/state.ts';
 import { confirmedClusterUid, type Step } from '../../core/compute-node/steps.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
@@ -30,6 +31,7 @@ import type { VmProvider } from './provider.ts';
 import { stopErasure } from './qemu/erasure.ts';
 import { withQuotaLoans } from './quota-loans.ts';
 import { reserve, reserveChange } from './reserve.ts';
+import { carryDataFiles } from './restore/carry.ts';
 import { exchangeDisks, releaseEarlierDisks } from './restore/in-place.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
@@ -91,9 +93,10 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     recoverVm: withContext((context) =>
       staysOnNode(restoreStateOf(context.vm).cause) ? exchangeDisks(context) : oneAtATime(() => recover(context)),
     ),
-    replaceVmObjects: withContext((context) =>
-      context.vm.status.recovery?.previous ? replaceObjects(context) : releaseEarlierDisks(context),
-    ),
+    replaceVmObjects: withContext((context) => {
+      if (context.vm.status.recovery?.previous) return replaceObjects(context);
+      return pendingCarry(context.vm) ? carryDataFiles(context) : releaseEarlierDisks(context);
+    }),
     async removeVmFinalizer({ vm }) {
       if (isPlaced(vm) && !pointsAtAnotherVmsDisk(vm)) await recordKeptDisk(ports, vm);
       if (isPlaced(vm)) reportAbandonedDisks(ports, vm);

@@ -1,10 +1,9 @@
 /** Reads the record of a snapshot. Anyone with the repository's keys can have written it. */
 import type { ListedSnapshot } from '../../core/restic/protocol.ts';
 import {
-  dataDiskFile,
+  listDiskFiles,
   RECORD_FILE,
   RECORD_VERSION,
-  ROOT_FILE,
   type SnapshotRecord,
   UEFI_FILE,
   type WorldRecord,
@@ -32,8 +31,7 @@ export function toListed(id: string, record: AnyRecord): ListedSnapshot {
 
 /** Disks without a file, and files without a disk. */
 export function findMismatchedDisks({ vm, files }: Pick<SnapshotRecord, 'vm' | 'files'>): string[] {
-  const dataDisks = vm.claims.flatMap(({ dataDisk }) => (dataDisk === undefined ? [] : dataDiskFile(dataDisk)));
-  const expected = [ROOT_FILE, ...dataDisks];
+  const expected = listDiskFiles(vm);
   const present = files.map(({ name }) => name).filter((name) => name !== UEFI_FILE);
   return [...expected, ...present].filter((name) => expected.includes(name) !== present.includes(name));
 }
@@ -57,6 +55,7 @@ const describesWorld = ({ world }: WorldRecord): boolean => areTexts(world?.name
 const describesVm = ({ vm, files, userData = '' }: SnapshotRecord): boolean =>
   areTexts(userData, vm?.namespace, vm?.name, vm?.uuid, vm?.mac, vm?.manifest) &&
   areNamed(vm.claims) &&
+  Array.isArray(vm.dataDiskFiles ?? []) &&
   areNamed(files) &&
   files.every(({ virtualBytes }) => Number.isSafeInteger(virtualBytes)) &&
   findMismatchedDisks({ vm, files }).length === 0;

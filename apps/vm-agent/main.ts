@@ -1,11 +1,11 @@
 /** The entrypoint of the agent image. Each command loads only its own modules, to save memory and startup time. */
 import { POWER_STATUS_ANNOTATION } from '../../core/compute-node/names.ts';
-import { POD_DIRECTORIES } from '../../core/compute-node/pod/layout.ts';
+import { EARLIER_STATE_DIRECTORY, POD_DIRECTORIES } from '../../core/compute-node/pod/layout.ts';
 import { AGENT_PORT } from '../../core/compute-node/pod-network.ts';
 import { messageOf } from '../agent-common/failure.ts';
 
 const USAGE =
-  'Usage: vm-agent run kvm|tcg | prepare | console | console-log | vnc | restic-task | node|prepare-check --accelerator kvm|tcg';
+  'Usage: vm-agent run kvm|tcg | prepare | console | console-log | vnc | restic-task | carry ID DISK... | node|prepare-check --accelerator kvm|tcg';
 
 async function run([accelerator]: string[]): Promise<void> {
   if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error(USAGE);
@@ -19,6 +19,11 @@ async function run([accelerator]: string[]): Promise<void> {
   });
   // Retries and a disk import may still be pending. The next agent repeats them.
   process.exit(0);
+}
+
+async function carry([id, ...names]: string[]): Promise<void> {
+  if (id === undefined) throw new Error(USAGE);
+  await (await import('./disk/carry.ts')).carryDataFiles(EARLIER_STATE_DIRECTORY, POD_DIRECTORIES.state, id, names);
 }
 
 async function main([command, ...args]: string[]): Promise<void> {
@@ -36,6 +41,8 @@ async function main([command, ...args]: string[]): Promise<void> {
       return (await import('./vnc.ts')).attachVnc(POD_DIRECTORIES.run, process.stdin, process.stdout);
     case 'restic-task':
       return (await import('../restic/main.ts')).runResticPod((await import('./restic/tasks.ts')).vmTasks());
+    case 'carry':
+      return carry(args);
     case 'node':
       return (await import('./node/main.ts')).runNodeAgent(args);
     case 'prepare-check':

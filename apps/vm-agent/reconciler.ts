@@ -2,12 +2,14 @@
 
 import { existsSync } from 'node:fs';
 import { PROTOCOL } from '../../core/compute-node/agent-protocol.ts';
+import { hasClaim } from '../../core/compute-node/disks/data-disk-kinds.ts';
 import { isGuestFault } from '../../core/compute-node/guest-faults.ts';
 import { probeOfAgent } from '../../core/compute-node/pod/probes.ts';
 import { usesTap } from '../../core/compute-node/pod-network.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
 import { AgentError, causeOf, messageOf } from '../agent-common/failure.ts';
 import { log } from '../agent-common/log.ts';
+import { DataFileWatch } from './disk/data-files.ts';
 import { IsoWatch } from './disk/iso-watch.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
 import { type FreezeMemory, settleFreeze } from './guest-agent/freeze-watch.ts';
@@ -47,6 +49,7 @@ export class Reconciler {
   readonly #machine: Machine;
   readonly #disk: DiskProvisioner;
   readonly #isoWatch: IsoWatch;
+  readonly #dataFiles: DataFileWatch;
   readonly #hasProbeRules = hasProbeRules();
   #definition?: VmDefinition;
   #request?: PowerRequest;
@@ -65,6 +68,7 @@ export class Reconciler {
     this.#machine = new Machine(directories, accelerator, wake, this.#createFreezeMemory());
     this.#disk = new DiskProvisioner(directories);
     this.#isoWatch = new IsoWatch(directories.state);
+    this.#dataFiles = new DataFileWatch(directories.state);
   }
 
   /** Errors become the status. Exiting would hide the cause, and leave the guest without power control. */
@@ -77,6 +81,7 @@ export class Reconciler {
         throw new AgentError('InvalidDefinition', "The pod's VM definition is absent or malformed");
       this.#power ??= await this.#restore(this.#definition);
       await this.#store.saveOwner(this.#definition);
+      this.#dataFiles.poll();
       this.#machine.cdrom.fetch(this.#definition, this.#request, this.#power.boot === undefined);
       // A transfer and a snapshot need the same block nodes, key file and helper, so the later one waits.
       if (!this.#snapshots?.isActive) this.#transfer = await this.#stepTransfer(this.#power, this.#definition);
@@ -118,6 +123,7 @@ export class Reconciler {
 
   async #restore(definition: VmDefinition): Promise<PowerState> {
     const { power, status } = await this.#store.open(definition);
+    await this.#dataFiles.refresh();
     this.#status = withFreezeRecord(status);
     removeCoreDumps(this.#setup.directories.run);
     if (power.boot)
@@ -139,9 +145,11 @@ export class Reconciler {
 
   async #stepTransfer(power: PowerState, definition: VmDefinition): Promise<TransferResult> {
     if (!this.transfers && this.#request?.transfer) await this.#loadTransfers();
-    const savePower = (changed: PowerState, inherited?: InheritedStatus): Promise<void> => {
+    const savePower = async (changed: PowerState, inherited?: InheritedStatus): Promise<void> => {
       this.#power = changed;
       this.#status &&= { ...this.#status, ...inherited };
+      // A target has just created its files.
+      if (inherited) await this.#dataFiles.refresh();
       return this.#save(definition);
     };
     // A new target needs a status to keep what it inherits from the source.
@@ -167,8 +175,10 @@ export class Reconciler {
     return status;
   }
 
-  #save({ adoptedBy }: VmDefinition, timeoutMs?: number): Promise<void> {
-    return this.#store.save({ adoptedBy, power: this.#power ?? INITIAL_STATE, status: this.#status }, timeoutMs);
+  #save({ adoptedBy, dataDisks = [] }: VmDefinition, timeoutMs?: number): Promise<void> {
+    const hasDataFiles = Boolean(this.#dataFiles.files?.length) || !dataDisks.every(hasClaim);
+    const power = this.#power ?? INITIAL_STATE;
+    return this.#store.save({ adoptedBy, power, status: this.#status, hasDataFiles }, timeoutMs);
   }
 
   async #step(previous: PowerState, definition: VmDefinition): Promise<PowerStatus> {
@@ -293,6 +303,7 @@ export class Reconciler {
       growthError: growthError?.slice(0, MAX_MESSAGE_LENGTH),
       dataDiskGrowthError: dataDiskGrowthError?.slice(0, MAX_MESSAGE_LENGTH),
       dataDiskAwaitingBoot,
+      dataDiskFiles: this.#dataFiles.files,
       firmware: this.#machine.firmware ?? previous?.firmware,
       liveBlocker: this.#machine.liveBlocker,
       transfer: this.#transfer.report,

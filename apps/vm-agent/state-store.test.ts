@@ -58,7 +58,7 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
 
   test.each([
     ['damaged', stateFile('new-id').slice(0, 50)],
-    ['newer agent', '{"version":2}'],
+    ['newer agent', '{"version":3}'],
   ])('an adopter still reports a file: %s', async (problem, content) => {
     await expect(createStore(content).store.open(definition('new-id'))).rejects.toThrow(problem);
   });

@@ -13,7 +13,9 @@ import { INITIAL_STATE, type PowerState } from './power/types.ts';
 
 const STATE_FILE = 'agent.json';
 /** Raise this only for a change that older agents would misread. They refuse the file. */
-const VERSION = 1;
+const VERSION = 2;
+/** For a directory without data disk files. The agent of 0.9.0 would move or back up one that has them without them. */
+const VERSION_WITHOUT_DATA_FILES = 1;
 /** How long full or slow storage can delay a power action. */
 const FLUSH_TIMEOUT_MS = 1000;
 
@@ -23,6 +25,8 @@ interface StoredState {
   power: PowerState;
   /** The last report, so that a restarted agent repeats it unchanged. */
   status?: PowerStatus;
+  /** True if the directory has the file of a data disk, or is about to get one. */
+  hasDataFiles?: boolean;
 }
 
 /** A second copy in the pod's memory takes precedence, because the disk's file system can be full. */
@@ -61,8 +65,10 @@ export class StateStore {
   }
 
   /** Waits at most `timeoutMs` for the copy with the disk. */
-  async save({ adoptedBy, power, status }: StoredState, timeoutMs: number = FLUSH_TIMEOUT_MS): Promise<void> {
-    const content = JSON.stringify({ version: VERSION, adoptedBy, power, status });
+  async save(state: StoredState, timeoutMs: number = FLUSH_TIMEOUT_MS): Promise<void> {
+    const { adoptedBy, power, status, hasDataFiles } = state;
+    const version = hasDataFiles ? VERSION : VERSION_WITHOUT_DATA_FILES;
+    const content = JSON.stringify({ version, adoptedBy, power, status });
     if (!this.#writer.set(content)) return;
     writeAtomically(join(this.#directories.run, STATE_FILE), content);
     if (timeoutMs > 0) await this.#writer.flush(timeoutMs);
@@ -75,7 +81,7 @@ export class StateStore {
 }
 
 /** Node has no flock(2). The lock belongs to the open file, so it remains after the flock program exits. */
-function tryLock(path: string): boolean {
+export function tryLock(path: string): boolean {
   const file = openSync(path, 'a');
   const { status, error, stderr } = spawnSync('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'pipe', file] });
   if (status === 0) return true;
@@ -100,7 +106,7 @@ function parseState(content: string): StoredState {
   let problem = 'is damaged. Remove it to continue with the same disk and a new boot count';
   try {
     const { version, power, status } = JSON.parse(content);
-    if (version === VERSION && Number.isInteger(power.lastBootId)) return { power, status };
+    if (version <= VERSION && Number.isInteger(power.lastBootId)) return { power, status };
     if (version > VERSION) problem = 'was written by a newer agent. Upgrade the agent image';
   } catch {
     // Reported below.

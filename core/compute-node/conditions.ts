@@ -20,7 +20,7 @@ export function listConditions(vm: Vm, observation: VmObservation, summary: Summ
   const stored = (type: string): Condition | undefined => findCondition(vm.status.conditions, type);
   const isRuntimeKnown = observation.kind === 'instance' && observation.runtime !== undefined;
   const isAgentKnown =
-    observation.kind === 'instance' && (isRuntimeKnown || findOutdatedAgent(observation) !== undefined);
+    observation.kind === 'instance' && (isRuntimeKnown || findOutdatedAgent(vm, observation) !== undefined);
   return [
     ready(summary),
     placed(vm),

@@ -4,9 +4,9 @@ import type { Machine, Placement } from '../../crds/compute/allocation.ts';
 import { toDefinedCdrom } from './cdrom.ts';
 import { networkModeOf } from './defaults.ts';
 import { listAliases } from './disks/aliases.ts';
-import { withGrowth } from './disks/data-disk-size.ts';
 import { hasEarlierDisk, tookDiskBack } from './disks/disk.ts';
 import { imageLimitGiB } from './disks/empty-claim.ts';
+import { toDefinedDisk } from './disks/data-disk-size.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import { ownerNameOf, ownerNamespaceOf } from './disks/mover.ts';
 import { originOf } from './disks/owner.ts';
@@ -50,7 +50,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     guestOS: placement.machine?.guestOS,
     timeZone: spec.timeZone,
     diskBus: placement.machine?.diskBus,
-    dataDisks: dataDisks?.map((disk) => withGrowth(disk, instance.claims)),
+    dataDisks: dataDisks?.map((disk) => toDefinedDisk(vm, disk, instance)),
     cdrom: toDefinedCdrom(vm, placement.machine?.cdrom),
     readinessProbe,
     livenessProbe: spec.livenessProbe,

@@ -74,7 +74,12 @@ export const VM_CONTAINER = 'vm';
 export const PREPARE_CONTAINER = 'prepare';
 export const DISK_CONTAINER = 'container-disk';
 /** The only container of each pod that ends after one task. */
-export const TASK_CONTAINERS = { cleanup: 'cleanup', erase: 'erase', restic: RESTIC_CONTAINER } as const;
+export const TASK_CONTAINERS = {
+  carry: 'carry',
+  cleanup: 'cleanup',
+  erase: 'erase',
+  restic: RESTIC_CONTAINER,
+} as const;
 
 /** The node agent's device plugin resource. It provides /dev/net/tun, and /dev/kvm and /dev/vhost-net if in use. */
 export const DEVICES_RESOURCE = `${KEY_PREFIX}devices`;

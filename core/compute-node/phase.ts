@@ -24,6 +24,7 @@ import { ownVmPod } from './pod/own-pod.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
+import { summarizeCarry } from './restore/carry.ts';
 import { adviseUndo } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
 import { summarizeRecovery, withRecoveryAdvice } from './restore/recover.ts';
@@ -62,6 +63,7 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
   if (observation.kind === 'stale') return { phase, reason, message };
   const restore =
     summarizeRecovery(vm, observation) ??
+    (observation.kind === 'instance' ? summarizeCarry(vm, observation) : undefined) ??
     summarizeRestore(vm, observation) ??
     summarizeRepositoryRestore(vm, observation, nowMs);
   if (restore !== undefined) return restore;

@@ -94,6 +94,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   if (placement === undefined) return { ...status, power: { ...power, observedSequence: power.sequence } };
   if (observation.kind !== 'instance') return status;
   const { pod, agent } = observation;
+  const dataDiskFiles = agent?.dataDiskFiles ?? status.dataDiskFiles;
   const isRejected = status.stepError?.step === 'createVmPod';
   const placed = { ...vm, status: { ...status, placement } };
   const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
@@ -122,6 +123,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     lastInterruption: latestInterruption(status.lastInterruption, observation),
     rootSizeGiB: agent?.rootSizeGiB ?? status.rootSizeGiB,
     imageSizeGiB: neededGiB ?? status.imageSizeGiB,
+    dataDiskFiles: dataDiskFiles?.length ? dataDiskFiles : undefined,
     firmware: agent?.firmware ?? status.firmware,
     configDriveSha256: agent?.configDriveSha256 ?? status.configDriveSha256,
   };

@@ -23,6 +23,7 @@ import {
 } from './names.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
 import type { NodeRuntime } from './protocol.ts';
+import { pendingCarry } from './restore/carry.ts';
 import { activeRestore } from './restore/record.ts';
 
 /** The keys that came from `spec.podLabels`, so that removing one from the spec removes it from the pod. */
@@ -92,7 +93,9 @@ export function metadataPatch(
     ...user.annotations,
     ...definition,
     // Some disks can be there before the others, so only the lack of a request keeps the guest off.
-    ...(activeRestore(vm) === undefined && { [POWER_REQUEST_ANNOTATION]: canonicalJson(requestFor(vm, instance)) }),
+    ...((activeRestore(vm) ?? pendingCarry(vm)) === undefined && {
+      [POWER_REQUEST_ANNOTATION]: canonicalJson(requestFor(vm, instance)),
+    }),
   });
   return (labels ?? annotations) && { metadata: { labels, annotations } };
 }

@@ -5,7 +5,7 @@
 
 import type { AttachedDisk } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import type { DiskBus, DiskOrigin } from '../../crds/compute/disks.ts';
+import type { DataDiskFile, DiskBus, DiskOrigin } from '../../crds/compute/disks.ts';
 import type { Cdrom, VmImage } from '../../crds/compute/image.ts';
 import type { LivenessProbe } from '../../crds/compute/liveness-probe.ts';
 import type { NetworkMode, NetworkModel } from '../../crds/compute/machine.ts';
@@ -66,7 +66,7 @@ export interface VmDefinition {
   onCrash: 'Stop' | 'Restart';
 }
 
-/** It is mounted at `dataDiskPath(name)`. */
+/** Its claim is mounted at `dataDiskPath(name)`. Without one, it is a file beside the root disk. */
 export interface DataDisk extends AttachedDisk {
   /** Like `growToGiB`. For a block device, it is the capacity of the claim. */
   growToMiB?: number;
@@ -139,6 +139,8 @@ export interface PowerStatus {
   dataDiskGrowthError?: string;
   /** The name of a data disk on SATA that is smaller than its `growToMiB`. It grows only before a boot. */
   dataDiskAwaitingBoot?: string;
+  /** All that are beside the root disk. Absent until the agent has looked. */
+  dataDiskFiles?: DataDiskFile[];
   firmware?: Firmware;
   /** Why the running qemu process cannot migrate live, whatever the spec says. */
   liveBlocker?: { reason: string; message: string };
@@ -205,7 +207,7 @@ export interface LocalDisk {
   id: string;
   /** Absent if the directory has no valid `OWNER_FILE`. */
   owner?: DiskOwner;
-  /** The space that the root disk takes. */
+  /** The space that the root disk and the data disks beside it take. */
   sizeMiB?: number;
   /** Set if the directory has data, but no disk that a VM can boot. */
   remnant?: Remnant;

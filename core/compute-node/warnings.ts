@@ -10,6 +10,7 @@ import { explainDataDiskSize } from './disks/data-disk-size.ts';
 import { diskName, isNodeLocal, rootDiskOf } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
+import { explainUnusedFiles } from './disks/unused-files.ts';
 import { explainSuspendedFreeze } from './freeze-status.ts';
 import { explainInactiveProbe } from './liveness.ts';
 import { listChangedFields } from './machine-change.ts';
@@ -25,9 +26,10 @@ const MAX_NAMES = 3;
 const MAX_MESSAGE_LENGTH = 1024;
 
 const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | undefined> = {
-  AgentOutdated: (_, instance) => findOutdatedAgent(instance),
+  AgentOutdated: findOutdatedAgent,
   ChangeBlocked: explainBlockedChange,
   DiskResizePending: (vm, instance) => explainSize(vm, instance) ?? explainDataDiskSize(vm, instance),
+  DataDiskUnused: explainUnusedFiles,
   DiskAtRisk: explainRisk,
   DrainBlocked: explainBlockedDrain,
   PartlyRestored: explainPartialRestore,

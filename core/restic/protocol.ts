@@ -86,6 +86,8 @@ export interface RestoreTask extends TaskBase {
   isRootShared?: boolean;
   /** A block volume cannot tell whether it has a disk, so only one that was created for this restore may be listed. */
   dataDisks: { name: string; volumeMode: 'Filesystem' | 'Block' }[];
+  /** The names of the data disks that go beside the root disk. */
+  dataFiles?: string[];
 }
 
 export interface UserDataTask extends TaskBase {

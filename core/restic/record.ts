@@ -17,6 +17,12 @@ export const WORLD_FOLDER = 'world';
 export const LOST_AND_FOUND = 'lost+found';
 export const dataDiskFile = (name: string): string => `data-${name}.qcow2`;
 
+/** The files that a snapshot must have for the disks of its VM. */
+export const listDiskFiles = ({ claims, dataDiskFiles = [] }: RecordedVm): string[] => [
+  ROOT_FILE,
+  ...[...claims.flatMap(({ dataDisk }) => dataDisk ?? []), ...dataDiskFiles].map(dataDiskFile),
+];
+
 export interface RecordedFile {
   name: string;
   /** The size that the guest sees. */

@@ -9,7 +9,7 @@ const name = z.string().max(253);
 
 const attachedDiskSchema = z.object({
   name: name.describe('The serial number of the disk.'),
-  claimName: name.describe('Name of its PersistentVolumeClaim.'),
+  claimName: name.optional().describe('Name of its PersistentVolumeClaim. Absent for a file beside the root disk.'),
   volumeMode: z.enum(['Filesystem', 'Block']).describe('The volume mode of the claim.'),
   sizeMiB: count
     .optional()

@@ -44,6 +44,11 @@ export const vmSchema = z.object({
     .array(claimSchema)
     .max(MAX_DATA_DISKS + 1)
     .describe('The claims of the disks in the backup.'),
+  dataDiskFiles: z
+    .array(name)
+    .max(MAX_DATA_DISKS)
+    .optional()
+    .describe('The names of the data disks in the backup that were files beside the root disk.'),
   skippedDataDisks: z
     .array(name)
     .max(MAX_DATA_DISKS)

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
-import { diskOriginSchema, rootStorageSchema } from './disks.ts';
+import { dataDiskFileSchema, diskOriginSchema, MAX_DATA_DISK_FILES, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
 import { NETWORK_MODES } from './machine.ts';
 import { migrationSchema } from './migration.ts';
@@ -135,6 +135,11 @@ export const computeNodeStatusSchema = z
       .describe(
         'The network mode with which the VM was placed. It applies while the spec has none. If 0.9 or earlier placed the VM, it is absent, and `Bridge` applies.',
       ),
+    dataDiskFiles: z
+      .array(dataDiskFileSchema)
+      .max(MAX_DATA_DISK_FILES)
+      .optional()
+      .describe('The data disks that are files beside the root disk, including those of removed entries.'),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe('The firmware of the latest boot.'),
     configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),
     power: powerSchema.optional().describe('The power request in effect.'),

@@ -10,7 +10,7 @@ import { selectorShape } from '../selector.ts';
 import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-status.ts';
 import { defaultRules } from './default-rules.ts';
 import { deletionPolicySchema } from './deletion-policy.ts';
-import { dataDisksSchema, diskBusSchema, rootSchema } from './disks.ts';
+import { dataDiskSizeRule, dataDisksSchema, diskBusSchema, rootSchema } from './disks.ts';
 import { freezeSchema } from './guest-agent.ts';
 import { cdromSchema, imageSchema } from './image.ts';
 import { livenessProbeSchema } from './liveness-probe.ts';
@@ -160,7 +160,7 @@ export const computeNodeSpecSchema = withRules(
       ),
     dataDisks: dataDisksSchema
       .optional()
-      .describe('More disks, which Holdfast never deletes. A change applies at the next start or restart.'),
+      .describe('More disks. Adding or removing one applies at the next start or restart.'),
     cdrom: cdromSchema
       .optional()
       .describe(
@@ -287,6 +287,7 @@ export const computeNodeDefinition: KindDefinition = {
   rules: [
     ...restoredSpecRules,
     ...defaultRules,
+    dataDiskSizeRule,
     {
       // A size that the disk never reached can be taken back.
       cel: [

@@ -1,6 +1,7 @@
 /** The disks of a ComputeNode. */
 import { z } from 'zod';
-import { withRules } from '../rule.ts';
+import { count } from '../primitives.ts';
+import { type Rule, withRules } from '../rule.ts';
 import { dnsName, immutable, matching } from './rules.ts';
 
 export const MAX_DATA_DISKS = 8;
@@ -66,7 +67,7 @@ export const rootSchema = withRules(
   ],
 );
 
-const dataDiskSchema = z.object({
+const dataDiskShape = z.object({
   // On either bus, a serial number has at most 20 characters.
   name: matching(
     '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$',
@@ -75,9 +76,19 @@ const dataDiskSchema = z.object({
   ).describe(
     'The serial number of the disk. Linux shows it as `/dev/disk/by-id/virtio-<name>`, or on SATA as `/dev/disk/by-id/ata-QEMU_HARDDISK_<name>`.',
   ),
-  claimName: dnsName.describe(
-    'An existing PersistentVolumeClaim. A block volume is used as it is. A file system has the disk in the file `disk.img`, which is created if the claim has no disk.',
-  ),
+  sizeGiB: z
+    .int32()
+    .min(1)
+    .max(65_536)
+    .optional()
+    .describe(
+      'Size in GiB of a disk that is a file beside the root disk, and is kept, moved and erased with it. Raising it grows the disk while the guest runs, or on SATA at its next boot. A removed entry keeps its file.',
+    ),
+  claimName: dnsName
+    .optional()
+    .describe(
+      'Instead of `sizeGiB`, an existing PersistentVolumeClaim, which Holdfast neither moves nor deletes. A block volume is used as it is. A file system has the disk in the file `disk.img`, which is created if the claim has no disk.',
+    ),
   excludeFromBackups: z
     .boolean()
     .optional()
@@ -86,6 +97,21 @@ const dataDiskSchema = z.object({
     ),
 });
 
+const dataDiskSchema = withRules(dataDiskShape, [
+  {
+    cel: 'has(self.sizeGiB) != has(self.claimName)',
+    message: 'A data disk must have either a sizeGiB or a claimName.',
+    reason: 'FieldValueInvalid',
+    isValid: ({ sizeGiB, claimName }) => (sizeGiB === undefined) !== (claimName === undefined),
+  },
+  {
+    cel: 'has(self.claimName) == has(oldSelf.claimName)',
+    message:
+      'A data disk cannot change between claimName and sizeGiB, because its data would not follow. Add a disk with another name, and copy the data in the guest.',
+    reason: 'FieldValueInvalid',
+  },
+]);
+
 export const dataDisksSchema = withRules(
   z
     .array(dataDiskSchema)
@@ -93,10 +119,31 @@ export const dataDisksSchema = withRules(
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] }),
   [
     {
-      cel: 'self.all(a, self.exists_one(b, b.claimName == a.claimName))',
+      cel: 'self.all(a, !has(a.claimName) || self.exists_one(b, has(b.claimName) && b.claimName == a.claimName))',
       message: 'Each claimName may appear only once.',
       reason: 'FieldValueInvalid',
-      isValid: (disks) => new Set(disks.map(({ claimName }) => claimName)).size === disks.length,
+      isValid: (disks) => new Set(disks.map(({ claimName }, index) => claimName ?? index)).size === disks.length,
     },
   ],
 );
+
+/** Files of removed entries count too. */
+export const MAX_DATA_DISK_FILES = 32;
+
+export const dataDiskFileSchema = z.object({
+  name: z.string().max(20).describe('Name of the data disk.'),
+  sizeGiB: count.describe('Its size, rounded up.'),
+});
+
+export type DataDiskFile = z.infer<typeof dataDiskFileSchema>;
+
+/** For the whole ComputeNode. A size that the disk never reached can be taken back. */
+export const dataDiskSizeRule: Rule<unknown> = {
+  cel: [
+    '!has(self.spec.dataDisks) || !has(oldSelf.spec.dataDisks) || !has(oldSelf.status) || !has(oldSelf.status.dataDiskFiles)',
+    '!self.spec.dataDisks.exists(d, has(d.sizeGiB) && oldSelf.spec.dataDisks.exists(o, o.name == d.name && has(o.sizeGiB) && o.sizeGiB > d.sizeGiB) && oldSelf.status.dataDiskFiles.exists(f, f.name == d.name && f.sizeGiB > d.sizeGiB))',
+  ].join(' || '),
+  message: 'A disk cannot shrink, so sizeGiB cannot be lowered.',
+  reason: 'FieldValueInvalid',
+  fieldPath: '.spec.dataDisks',
+};

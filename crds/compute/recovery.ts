@@ -1,7 +1,9 @@
 /** What the status of a ComputeNode records about its recovery from a dead node, or its restore in place. */
+
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
 import { placementSchema } from './allocation.ts';
+import { dataDiskFileSchema, MAX_DATA_DISK_FILES, MAX_DATA_DISKS } from './disks.ts';
 import { restoreSchema } from './restore.ts';
 
 const name = z.string().max(253);
@@ -23,12 +25,20 @@ const earlierDisksSchema = z.object({
   replacedBy: name
     .optional()
     .describe('The ID of the restore that can be undone. Absent if these disks come from a restore that was undone.'),
+  filesToCarry: z
+    .array(name)
+    .max(MAX_DATA_DISK_FILES + MAX_DATA_DISKS)
+    .optional()
+    .describe(
+      'The data disks beside that root disk that are yet to be copied to the current one. No guest boots meanwhile.',
+    ),
   isReleased: z.boolean().optional().describe('True once the VM has released these disks.'),
   restore: restoreSchema.optional().describe('The restore from a repository that created these disks.'),
   rootCopy: rootCopySchema
     .optional()
     .describe('The restore that created this root disk, if its backup was in a claim.'),
   rootSizeGiB: count.optional().describe('Size of that root disk, rounded up.'),
+  dataDiskFiles: z.array(dataDiskFileSchema).max(MAX_DATA_DISK_FILES).optional().describe('The data disks beside it.'),
   boots: count.describe('Number of boots that are recorded with that root disk.'),
 });
 

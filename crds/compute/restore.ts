@@ -9,6 +9,7 @@ const name = z.string().max(253);
 const diskSchema = z.object({
   dataDisk: name.optional().describe('Name of the data disk. Absent for the root disk.'),
   volume: name.describe('Its claim, or its directory on the node.'),
+  isBesideRoot: z.boolean().optional().describe('True for a data disk in the volume of the root disk.'),
   isKept: z.boolean().optional().describe('True if the volume keeps the data that it had.'),
 });
 

@@ -635,6 +635,13 @@ spec:
                                 items:
                                   type: string
                                   maxLength: 253
+                        dataDiskFiles:
+                          description: The names of the data disks in the backup that were files beside the root disk.
+                          maxItems: 8
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
                         skippedDataDisks:
                           description: The names of its data disks that the backup does not have.
                           maxItems: 8

@@ -77,6 +77,10 @@ spec:
               message: The mode can change only between Bridge and Nat, and only with addressing DHCP.
               reason: FieldValueInvalid
               fieldPath: .spec.network.mode
+            - rule: "!has(self.spec.dataDisks) || !has(oldSelf.spec.dataDisks) || !has(oldSelf.status) || !has(oldSelf.status.dataDiskFiles) || !self.spec.dataDisks.exists(d, has(d.sizeGiB) && oldSelf.spec.dataDisks.exists(o, o.name == d.name && has(o.sizeGiB) && o.sizeGiB > d.sizeGiB) && oldSelf.status.dataDiskFiles.exists(f, f.name == d.name && f.sizeGiB > d.sizeGiB))"
+              message: A disk cannot shrink, so sizeGiB cannot be lowered.
+              reason: FieldValueInvalid
+              fieldPath: .spec.dataDisks
             - rule: "!has(oldSelf.spec.root.sizeGiB) || has(self.spec.root.sizeGiB) && self.spec.root.sizeGiB >= oldSelf.spec.root.sizeGiB || has(self.spec.root.sizeGiB) && has(oldSelf.status) && has(oldSelf.status.rootSizeGiB) && self.spec.root.sizeGiB >= oldSelf.status.rootSizeGiB"
               message: A disk cannot shrink, so sizeGiB cannot be lowered or removed.
               reason: FieldValueInvalid
@@ -242,21 +246,27 @@ spec:
                     - Virtio
                     - SATA
                 dataDisks:
-                  description: More disks, which Holdfast never deletes. A change applies at the next start or restart.
+                  description: More disks. Adding or removing one applies at the next start or restart.
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   x-kubernetes-validations:
-                    - rule: self.all(a, self.exists_one(b, b.claimName == a.claimName))
+                    - rule: self.all(a, !has(a.claimName) || self.exists_one(b, has(b.claimName) && b.claimName == a.claimName))
                       message: Each claimName may appear only once.
                       reason: FieldValueInvalid
                   items:
                     type: object
                     required:
                       - name
-                      - claimName
+                    x-kubernetes-validations:
+                      - rule: has(self.sizeGiB) != has(self.claimName)
+                        message: A data disk must have either a sizeGiB or a claimName.
+                        reason: FieldValueInvalid
+                      - rule: has(self.claimName) == has(oldSelf.claimName)
+                        message: A data disk cannot change between claimName and sizeGiB, because its data would not follow. Add a disk with another name, and copy the data in the guest.
+                        reason: FieldValueInvalid
                     properties:
                       name:
                         type: string
@@ -266,14 +276,20 @@ spec:
                             message: The name must contain only lower case letters, digits and -.
                             reason: FieldValueInvalid
                         description: The serial number of the disk. Linux shows it as `/dev/disk/by-id/virtio-<name>`, or on SATA as `/dev/disk/by-id/ata-QEMU_HARDDISK_<name>`.
+                      sizeGiB:
+                        description: Size in GiB of a disk that is a file beside the root disk, and is kept, moved and erased with it. Raising it grows the disk while the guest runs, or on SATA at its next boot. A removed entry keeps its file.
+                        type: integer
+                        minimum: 1
+                        maximum: 65536
+                        format: int32
                       claimName:
+                        description: Instead of `sizeGiB`, an existing PersistentVolumeClaim, which Holdfast neither moves nor deletes. A block volume is used as it is. A file system has the disk in the file `disk.img`, which is created if the claim has no disk.
                         type: string
                         maxLength: 253
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                             message: The name must contain only lower case letters, digits, - and dots.
                             reason: FieldValueInvalid
-                        description: An existing PersistentVolumeClaim. A block volume is used as it is. A file system has the disk in the file `disk.img`, which is created if the claim has no disk.
                       excludeFromBackups:
                         description: If true, backups leave the disk out, and neither a restore in place nor a recovery replaces it. A change of this field needs no restart.
                         type: boolean
@@ -1268,6 +1284,26 @@ spec:
                     - User
                     - Nat
                     - Attached
+                dataDiskFiles:
+                  description: The data disks that are files beside the root disk, including those of removed entries.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - sizeGiB
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 20
+                        description: Name of the data disk.
+                      sizeGiB:
+                        type: integer
+                        description: Its size, rounded up.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
                 firmware:
                   description: The firmware of the latest boot.
                   type: string
@@ -1505,7 +1541,6 @@ spec:
                             type: object
                             required:
                               - name
-                              - claimName
                               - volumeMode
                             properties:
                               name:
@@ -1513,9 +1548,9 @@ spec:
                                 maxLength: 253
                                 description: The serial number of the disk.
                               claimName:
+                                description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                 type: string
                                 maxLength: 253
-                                description: Name of its PersistentVolumeClaim.
                               volumeMode:
                                 type: string
                                 enum:
@@ -1752,7 +1787,6 @@ spec:
                             type: object
                             required:
                               - name
-                              - claimName
                               - volumeMode
                             properties:
                               name:
@@ -1760,9 +1794,9 @@ spec:
                                 maxLength: 253
                                 description: The serial number of the disk.
                               claimName:
+                                description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                 type: string
                                 maxLength: 253
-                                description: Name of its PersistentVolumeClaim.
                               volumeMode:
                                 type: string
                                 enum:
@@ -1998,7 +2032,6 @@ spec:
                             type: object
                             required:
                               - name
-                              - claimName
                               - volumeMode
                             properties:
                               name:
@@ -2006,9 +2039,9 @@ spec:
                                 maxLength: 253
                                 description: The serial number of the disk.
                               claimName:
+                                description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                 type: string
                                 maxLength: 253
-                                description: Name of its PersistentVolumeClaim.
                               volumeMode:
                                 type: string
                                 enum:
@@ -2376,7 +2409,6 @@ spec:
                                 type: object
                                 required:
                                   - name
-                                  - claimName
                                   - volumeMode
                                 properties:
                                   name:
@@ -2384,9 +2416,9 @@ spec:
                                     maxLength: 253
                                     description: The serial number of the disk.
                                   claimName:
+                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                     type: string
                                     maxLength: 253
-                                    description: Name of its PersistentVolumeClaim.
                                   volumeMode:
                                     type: string
                                     enum:
@@ -2626,7 +2658,6 @@ spec:
                                 type: object
                                 required:
                                   - name
-                                  - claimName
                                   - volumeMode
                                 properties:
                                   name:
@@ -2634,9 +2665,9 @@ spec:
                                     maxLength: 253
                                     description: The serial number of the disk.
                                   claimName:
+                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                     type: string
                                     maxLength: 253
-                                    description: Name of its PersistentVolumeClaim.
                                   volumeMode:
                                     type: string
                                     enum:
@@ -2974,6 +3005,9 @@ spec:
                                 type: string
                                 maxLength: 253
                                 description: Its claim, or its directory on the node.
+                              isBesideRoot:
+                                description: True for a data disk in the volume of the root disk.
+                                type: boolean
                               isKept:
                                 description: True if the volume keeps the data that it had.
                                 type: boolean
@@ -3022,6 +3056,9 @@ spec:
                             type: string
                             maxLength: 253
                             description: Its claim, or its directory on the node.
+                          isBesideRoot:
+                            description: True for a data disk in the volume of the root disk.
+                            type: boolean
                           isKept:
                             description: True if the volume keeps the data that it had.
                             type: boolean
@@ -3190,7 +3227,6 @@ spec:
                                 type: object
                                 required:
                                   - name
-                                  - claimName
                                   - volumeMode
                                 properties:
                                   name:
@@ -3198,9 +3234,9 @@ spec:
                                     maxLength: 253
                                     description: The serial number of the disk.
                                   claimName:
+                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                     type: string
                                     maxLength: 253
-                                    description: Name of its PersistentVolumeClaim.
                                   volumeMode:
                                     type: string
                                     enum:
@@ -3506,7 +3542,6 @@ spec:
                                     type: object
                                     required:
                                       - name
-                                      - claimName
                                       - volumeMode
                                     properties:
                                       name:
@@ -3514,9 +3549,9 @@ spec:
                                         maxLength: 253
                                         description: The serial number of the disk.
                                       claimName:
+                                        description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
                                         type: string
                                         maxLength: 253
-                                        description: Name of its PersistentVolumeClaim.
                                       volumeMode:
                                         type: string
                                         enum:
@@ -3653,6 +3688,13 @@ spec:
                           description: The ID of the restore that can be undone. Absent if these disks come from a restore that was undone.
                           type: string
                           maxLength: 253
+                        filesToCarry:
+                          description: The data disks beside that root disk that are yet to be copied to the current one. No guest boots meanwhile.
+                          maxItems: 40
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
                         isReleased:
                           description: True once the VM has released these disks.
                           type: boolean
@@ -3788,6 +3830,9 @@ spec:
                                         type: string
                                         maxLength: 253
                                         description: Its claim, or its directory on the node.
+                                      isBesideRoot:
+                                        description: True for a data disk in the volume of the root disk.
+                                        type: boolean
                                       isKept:
                                         description: True if the volume keeps the data that it had.
                                         type: boolean
@@ -3836,6 +3881,9 @@ spec:
                                     type: string
                                     maxLength: 253
                                     description: Its claim, or its directory on the node.
+                                  isBesideRoot:
+                                    description: True for a data disk in the volume of the root disk.
+                                    type: boolean
                                   isKept:
                                     description: True if the volume keeps the data that it had.
                                     type: boolean
@@ -3871,6 +3919,26 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                        dataDiskFiles:
+                          description: The data disks beside it.
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - sizeGiB
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 20
+                                description: Name of the data disk.
+                              sizeGiB:
+                                type: integer
+                                description: Its size, rounded up.
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
                         boots:
                           type: integer
                           description: Number of boots that are recorded with that root disk.

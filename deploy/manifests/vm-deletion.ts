@@ -34,7 +34,7 @@ const IS_UNMARKED = `${VM}.metadata.?labels[?"${DELETE_PROTECTION_LABEL}"].orVal
 const HAS_DATA_IN_CLAIMS = [
   `has(${VM}.spec.root.claimName)`,
   `!${VM}.?status.?placement.?claimName.orValue("vm-").startsWith("vm-")`,
-  `size(${VM}.spec.?dataDisks.orValue([])) > 0`,
+  `${VM}.spec.?dataDisks.orValue([]).exists(disk, has(disk.claimName))`,
 ].join(' || ');
 
 const PROTECTED: Check = {

@@ -249,6 +249,7 @@ export class ClusterCache {
         cpuFingerprint: runtime.cpuFingerprint,
         cpuSupport: runtime.cpuSupport,
         bridgeError: runtime.bridgeError,
+        protocol: runtime.protocol,
       };
     });
   }

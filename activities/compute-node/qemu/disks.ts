@@ -2,6 +2,7 @@
 
 import { OTHER_STORAGE } from '../../../core/compute-node/disks/claim-problems.ts';
 import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
+import { listExpectedFiles, listInClaims } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
@@ -63,7 +64,7 @@ export class VmDisks {
       else if (vm.status.bootCount > 0 || hasEarlierDisk(vm)) throw goneError('spec.root', claimName);
       else await this.#createClaim(vm);
     }
-    for (const disk of placement.machine?.dataDisks ?? [])
+    for (const disk of listInClaims(placement.machine))
       if (!(await this.#hasClaim(vm, disk.claimName)))
         throw goneError(`spec.dataDisks[${disk.name}]`, disk.claimName, ', or remove the disk from the spec');
   }
@@ -122,7 +123,8 @@ export class VmDisks {
       await this.#patchClaim(vm, expansion.name, { spec: { resources: volumeClaimResources(expansion.sizeGiB) } });
     } catch (error) {
       if (!isApiError(error, 'forbidden', 'invalid')) throw error;
-      const message = `spec.root.sizeGiB needs a claim of ${expansion.sizeGiB}Gi, which was refused: ${error.message}`;
+      const field = listExpectedFiles(vm).length > 0 ? 'spec.root with spec.dataDisks' : 'spec.root.sizeGiB';
+      const message = `${field} needs a claim of ${expansion.sizeGiB}Gi, which was refused: ${error.message}`;
       throw new StepError({ reason: 'ClaimNotExpanded', message });
     }
   }

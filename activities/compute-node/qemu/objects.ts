@@ -1,7 +1,7 @@
 /** The objects that a VM's pod depends on. None has an owner reference, so the garbage collector cannot delete a disk. */
 import { toGuestConfig } from '../../../core/compute-node/definition.ts';
 import { rootVolumeClaimMarks } from '../../../core/compute-node/disks/protection.ts';
-import { rootRoomGiB, volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
+import { rootRoomGiB, rootVolumeClaimGiB } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import {
   GUEST_CONFIG_KEY,
   INSTANCE_LABEL,
@@ -50,7 +50,7 @@ export function renderVolumeClaim(vm: PlacedVm): Manifest {
     spec: {
       accessModes: ['ReadWriteOnce'],
       storageClassName,
-      resources: volumeClaimResources(volumeClaimGiBFor(rootRoomGiB(vm))),
+      resources: volumeClaimResources(rootVolumeClaimGiB(vm, rootRoomGiB(vm))),
     },
   };
 }

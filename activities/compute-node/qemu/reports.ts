@@ -28,6 +28,7 @@ import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/
 import { imageOf } from '../../../core/pods/container-problems.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
+import { dataDiskFileSchema, MAX_DATA_DISK_FILES } from '../../../crds/compute/disks.ts';
 import { consistencySchema, guestAddressesSchema, sshKeysStatusSchema } from '../../../crds/compute/guest-agent.ts';
 import { transferProgressSchema } from '../../../crds/compute/migration.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
@@ -87,6 +88,15 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   growthError: z.string().optional(),
   dataDiskGrowthError: shortText.optional(),
   dataDiskAwaitingBoot: shortText.optional(),
+  dataDiskFiles: z
+    .array(
+      dataDiskFileSchema.extend({
+        name: z.string().regex(/^[a-z0-9-]{1,20}$/),
+        sizeGiB: z.int().min(0).max(65_536).catch(0),
+      }),
+    )
+    .transform((files) => files.slice(0, MAX_DATA_DISK_FILES))
+    .optional(),
   firmware: z.enum(['BIOS', 'UEFI']).optional(),
   liveBlocker: z.object({ reason, message: shortText }).optional(),
   transfer: transferSchema.optional(),

@@ -66,7 +66,7 @@ export async function findRefusedClaim(
   if (access.kind !== 'connected') return undefined;
   const { client } = access.connection;
   const { namespace } = vm.metadata;
-  for (const { volume } of listDisksIn(vm, backup)) {
+  for (const { volume } of listDisksIn(vm, backup).filter(({ isBesideRoot }) => !isBesideRoot)) {
     const claim = await findObject(client, persistentVolumeClaims, { namespace, name: volume });
     if (claim === undefined) continue;
     const { accessModes, storageClassName, volumeMode, resources } = claim.spec ?? {};

@@ -133,7 +133,8 @@ async function createObjects(context: StepContext, previous: PlacedVm): Promise<
   // A claim that is refused must not hold up the command that gives this attempt up.
   if (restore === undefined || restoreStateOf(vm).request === 'stopping') return;
   for (const disk of listPendingDisks(vm, restore))
-    if (listVolumeClaimNames(vm).includes(disk.volume)) await createVolumeClaim(context, previous, restore, disk);
+    if (!disk.isBesideRoot && listVolumeClaimNames(vm).includes(disk.volume))
+      await createVolumeClaim(context, previous, restore, disk);
 }
 
 async function createVolumeClaim(
@@ -155,7 +156,8 @@ async function createVolumeClaim(
     Math.ceil((recorded?.sizeBytes ?? 0) / 2 ** 20),
   );
   // The lost volume may have been larger than its claim asked for.
-  const diskMiB = (bytesOf(restore, disk) ?? 0) / 2 ** 20;
+  const inClaim = listPlacedDisks(vm).filter(({ volume }) => volume === disk.volume);
+  const diskMiB = inClaim.reduce((sum, each) => sum + (bytesOf(restore, each) ?? 0), 0) / 2 ** 20;
   const storage = requestMiB >= diskMiB ? `${requestMiB}Mi` : `${volumeClaimGiBFor(diskMiB / 1024)}Gi`;
   const { labels, annotations } =
     disk.dataDisk === undefined ? renderVolumeClaim(vm).metadata : replacementMarks(vm, disk.volume);

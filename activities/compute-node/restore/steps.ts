@@ -1,6 +1,7 @@
 /** Carries out the steps of a restore from a repository. */
 
 import { createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
+import { listInClaims } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { isNodeLocal, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
@@ -110,18 +111,22 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
   const disks: RestoredDisk[] = [];
   for (const disk of listPendingDisks(vm, restore)) {
     // The pod would take what this restore has written for another disk as its own.
-    const hasOtherDisk = restore.disks?.some(({ volume }) => volume === disk.volume);
+    const hasOtherDisk = !disk.isBesideRoot && restore.disks?.some(({ volume }) => volume === disk.volume);
     const isKept = hasOtherDisk || (isBlock(disk) && (await keepsBlockVolume(context, restore, disk)));
     disks.push(isKept ? { ...disk, isKept } : disk);
   }
   const written = disks.filter(({ isKept }) => !isKept);
   const root = written.some(({ dataDisk }) => dataDisk === undefined);
-  const dataDisks = attached.filter(({ name }) => written.some(({ dataDisk }) => dataDisk === name));
+  const dataFiles = written.flatMap(({ dataDisk, isBesideRoot }) => (isBesideRoot && dataDisk) || []);
+  const needsRootVolume = root || dataFiles.length > 0;
+  const dataDisks = listInClaims(placement.machine).filter(({ name }) =>
+    written.some(({ dataDisk }) => dataDisk === name),
+  );
   const stagedBytes = written.filter(isBlock).reduce((sum, disk) => sum + (bytesOf(restore, disk) ?? 0), 0);
   const storageClassName = context.instance.source?.backup?.spec.storageClassName ?? vm.spec.root.storageClassName;
   await startTask(context, restore, {
     disks,
-    data: toResticData(root ? rootDiskOf(vm, placement) : undefined, dataDisks),
+    data: toResticData(needsRootVolume ? rootDiskOf(vm, placement) : undefined, dataDisks),
     stage: stagedBytes === 0 ? undefined : { sizeGiB: volumeClaimGiBFor(stagedBytes / 2 ** 30), storageClassName },
     task: {
       kind: 'Restore',
@@ -129,8 +134,9 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
       snapshot: restore.snapshot,
       uuid: restore.source.uuid,
       root,
-      isRootShared: root && isNodeLocal(vm, placement),
+      isRootShared: needsRootVolume && isNodeLocal(vm, placement),
       dataDisks: dataDisks.map(({ name, volumeMode }) => ({ name, volumeMode })),
+      dataFiles: dataFiles.length > 0 ? dataFiles : undefined,
     },
   });
 }

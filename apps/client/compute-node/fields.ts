@@ -5,6 +5,7 @@ import {
   requestedStorageOf,
   rootStorageOf,
 } from '../../../core/compute-node/defaults.ts';
+import { dataFileGiB } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { type EmulatedDevices, emulatedDevicesOf } from '../../../core/compute-node/emulated-devices.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
@@ -71,7 +72,13 @@ function describeRoot(vm: ComputeNode): string {
 function describeDataDisks(vm: ComputeNode): string | undefined {
   const { spec, status } = vm;
   const format = (disks: ComputeNodeSpec['dataDisks'] = []): string =>
-    disks.map(({ name, claimName }) => `${name} on claim ${volumeClaimInUse(vm, claimName)}`).join(', ') || 'none';
+    disks
+      .map(({ name, claimName }) =>
+        claimName === undefined
+          ? `${name} of ${dataFileGiB(vm, name)} GiB`
+          : `${name} on claim ${volumeClaimInUse(vm, claimName)}`,
+      )
+      .join(', ') || 'none';
   const machine = status?.placement?.machine;
   if (!spec.dataDisks?.length && !machine?.dataDisks?.length) return undefined;
   return besideSpec(machine && format(machine.dataDisks), format(spec.dataDisks));

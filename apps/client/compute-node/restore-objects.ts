@@ -56,6 +56,13 @@ export function buildRestoreObjects(snapshot: VmSnapshotStatus, request: Restore
     const diskMiB = diskMiBOf(snapshot, dataDiskFile(dataDisk));
     return { name: dataDisk, claim: buildClaim(context, { ...claim, name: claimName }, diskMiB) };
   });
+  const dataDisks: ComputeNodeSpec['dataDisks'] = disks.map(({ name, claim }) => ({
+    name,
+    claimName: claim.metadata.name,
+  }));
+  // Guests name their disks by this order.
+  for (const [index, disk] of (original.dataDisks ?? []).entries())
+    if (recorded.dataDiskFiles?.includes(disk.name)) dataDisks.splice(index, 0, disk);
   const { nodeName: _, ...placement } = original.placement ?? {};
   const spec: ComputeNodeSpec = {
     ...original,
@@ -66,7 +73,7 @@ export function buildRestoreObjects(snapshot: VmSnapshotStatus, request: Restore
     // The VM would not start if the CD's source has gone, or would boot a rescue system.
     cdrom: undefined,
     root,
-    dataDisks: unlessEmpty(disks.map((disk) => ({ name: disk.name, claimName: disk.claim.metadata.name }))),
+    dataDisks: unlessEmpty(dataDisks),
     placement: unlessEmpty(placement),
     restart: undefined,
     powerState: 'Running',
@@ -165,7 +172,7 @@ function listWarnings(
     .filter(({ name }) => !spec.dataDisks?.some((disk) => disk.name === name))
     .map(
       ({ name }) =>
-        `The data disk ${name} is left out, because the backup does not have it. To attach a claim, add it to spec.dataDisks`,
+        `The data disk ${name} is left out, because the backup does not have it. To attach a disk, add it to spec.dataDisks`,
     );
   if (original.cdrom !== undefined) warnings.push('spec.cdrom is left out, because a backup does not have the CD');
   if (storageClass !== undefined && claims.length === 0 && spec.root.storage === 'NodeLocal')

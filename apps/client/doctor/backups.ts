@@ -85,9 +85,9 @@ function describeMissingBackup(vm: ComputeNode, backups: ComputeNodeBackup[]): s
 }
 
 function findDiskGap(vm: ComputeNode, backups: ComputeNodeBackup[]): Gap | undefined {
-  const claims = findRepositoryBackup(vm, backups)?.status?.snapshot?.vm?.claims ?? [];
-  const saved = claims.map(({ name }) => volumeClaimInUse(vm, name));
-  const disks = describeUnsavedDisks(vm, saved);
+  const { claims = [], dataDiskFiles = [] } = findRepositoryBackup(vm, backups)?.status?.snapshot?.vm ?? {};
+  const inClaims = claims.map(({ name, dataDisk = '' }) => ({ name: dataDisk, claimName: volumeClaimInUse(vm, name) }));
+  const disks = describeUnsavedDisks(vm, [...inClaims, ...dataDiskFiles.map((name) => ({ name }))]);
   const fix = 'Restart the VM if it does not have the disk yet, and back it up. Or set excludeFromBackups on the disk.';
   return disks === '' ? undefined : { cause: `the newest backup lacks ${disks}`, fix };
 }

@@ -18,7 +18,11 @@ function claimWith(files: Record<string, Buffer | string>): Claim {
   return {
     directory,
     prepare: (sizeMiB, wasBooted = false) =>
-      prepareDataDisk({ name: 'data', claimName: 'data', volumeMode: 'Filesystem', sizeMiB }, parent, wasBooted),
+      prepareDataDisk(
+        { name: 'data', claimName: 'data', volumeMode: 'Filesystem', sizeMiB },
+        { state: parent, dataDisks: parent },
+        wasBooted,
+      ),
   };
 }
 

@@ -1,11 +1,14 @@
-/** Finds the disk of each data disk's claim, and creates one in a file system that has none. */
+/** Finds each data disk, in its claim or beside the root disk, and creates a file that a new disk lacks. */
 import { constants, existsSync, statSync } from 'node:fs';
-import { open, statfs } from 'node:fs/promises';
-import { dataDiskPath } from '../../../core/compute-node/pod/layout.ts';
+import { chmod, open, statfs } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { dataDiskPath, type VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import { type DataDisk, DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import { AgentError, messageOf } from '../../agent-common/failure.ts';
-import { fsync } from '../files.ts';
+import { fsync, renameDurably } from '../files.ts';
+import { runProgram } from '../network/run-program.ts';
 import { checkDisk } from './check.ts';
+import { dataFile } from './data-files.ts';
 import { claimDisk, findRootDisk, type RootDisk, supportsDirectIo } from './root-disk.ts';
 
 export interface PreparedDisk extends RootDisk {
@@ -31,28 +34,64 @@ export const preparedDevice = (name: string, parent: string): PreparedDisk => ({
   useDirectIo: true,
 });
 
+type Directories = Pick<VmDirectories, 'state' | 'dataDisks'>;
+
+export const preparedFile = (name: string, file: RootDisk): PreparedDisk => ({
+  name,
+  ...file,
+  isDevice: false,
+  useDirectIo: supportsDirectIo(file),
+});
+
 /** @throws AgentError that names the disk. */
-export async function prepareDataDisk(disk: DataDisk, parent: string, wasBooted: boolean): Promise<PreparedDisk> {
-  const { name, volumeMode, sizeMiB } = disk;
-  if (volumeMode === 'Block') return preparedDevice(name, parent);
-  const path = dataDiskPath(name, parent);
-  const field = diskField(name);
+export async function prepareDataDisk(
+  disk: DataDisk,
+  directories: Directories,
+  wasBooted: boolean,
+): Promise<PreparedDisk> {
+  const { name, volumeMode, claimName } = disk;
+  if (volumeMode === 'Block') return preparedDevice(name, directories.dataDisks);
   try {
-    if (!existsSync(path)) throw new Error('the pod has no volume for this disk. Stop the VM, then start it');
-    const file = findRootDisk(path) ?? claimDisk(path);
-    if (file.path === claimDisk(path).path && !statSync(file.path, { throwIfNoEntry: false })?.size) {
-      if (wasBooted)
-        throw new AgentError(
-          DISK_MISSING,
-          `${field}: claim ${disk.claimName} had a disk, but is empty now. Restore it, or start the VM once without this disk`,
-        );
-      await createDisk(path, field, sizeMiB);
-    }
-    await checkDisk(file, field, wasBooted);
-    return { name, ...file, isDevice: false, useDirectIo: supportsDirectIo(file) };
+    const file = await (claimName === undefined ? ensureBesideRoot : ensureInClaim)(disk, directories, wasBooted);
+    await checkDisk(file, diskField(name), wasBooted);
+    return preparedFile(name, file);
   } catch (error) {
-    throw error instanceof AgentError ? error : new AgentError('StartFailed', `${field}: ${messageOf(error)}`);
+    throw error instanceof AgentError
+      ? error
+      : new AgentError('StartFailed', `${diskField(name)}: ${messageOf(error)}`);
   }
+}
+
+const lostDisk = (name: string, problem: string): AgentError =>
+  new AgentError(DISK_MISSING, `${diskField(name)}: ${problem}. Restore it, or start the VM once without this disk`);
+
+async function ensureBesideRoot(disk: DataDisk, { state }: Directories, wasBooted: boolean): Promise<RootDisk> {
+  const file = dataFile(state, disk.name);
+  if (statSync(file.path, { throwIfNoEntry: false })) return file;
+  if (wasBooted)
+    throw lostDisk(disk.name, `the storage of spec.root had the file ${basename(file.path)}, which is gone`);
+  const partial = join(state, 'import.data-disk');
+  await createQcow2(partial, (disk.sizeMiB ?? 0) * MIB);
+  await renameDurably(partial, file.path);
+  return file;
+}
+
+/** Replaces a file that exists. */
+export async function createQcow2(path: string, bytes: number): Promise<void> {
+  await runProgram('qemu-img', ['create', '-q', '-f', 'qcow2', path, String(bytes)]);
+  // Other pods get access to a claim through their fsGroup.
+  await chmod(path, 0o660);
+}
+
+async function ensureInClaim(disk: DataDisk, { dataDisks }: Directories, wasBooted: boolean): Promise<RootDisk> {
+  const path = dataDiskPath(disk.name, dataDisks);
+  if (!existsSync(path)) throw new Error('the pod has no volume for this disk. Stop the VM, then start it');
+  const file = findRootDisk(path) ?? claimDisk(path);
+  if (file.path === claimDisk(path).path && !statSync(file.path, { throwIfNoEntry: false })?.size) {
+    if (wasBooted) throw lostDisk(disk.name, `claim ${disk.claimName} had a disk, but is empty now`);
+    await createDisk(path, diskField(disk.name), disk.sizeMiB);
+  }
+  return file;
 }
 
 /**

@@ -1,10 +1,12 @@
 /** Finds the node-local disks for the node's report. qemu can write a disk's directory, so its content is not trusted. */
+
 import { closeSync, fstatSync, lstatSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDiskOwner } from '../../../core/compute-node/disk-owner.ts';
 import { isUuid, OWNER_FILE } from '../../../core/compute-node/pod/layout.ts';
 import type { DiskOwner, LocalDisk } from '../../../core/compute-node/protocol.ts';
 import { hasCode, messageOf } from '../../agent-common/failure.ts';
+import { dataDiskOfFile } from '../disk/data-files.ts';
 import { rootDisk } from '../disk/root-disk.ts';
 import { openShared } from '../files.ts';
 
@@ -61,14 +63,15 @@ function describeContent(data: string): Pick<LocalDisk, 'remnant'> | undefined {
   if (candidates.some(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isFile())) return {};
   const names = readdirSync(data);
   if (names.some((name) => /^root\..*\.yielded$/.test(name))) return { remnant: 'HandedOver' };
-  const isPart = (name: string): boolean => /^root\..*\.(incoming|refused)$|^\.holdfast-restore-/.test(name);
+  const isPart = (name: string): boolean =>
+    /^root\..*\.(incoming|refused)$|^\.holdfast-restore-/.test(name) || dataDiskOfFile(name) !== undefined;
   return names.some(isPart) ? { remnant: 'Incomplete' } : undefined;
 }
 
 /** Two digits, because each change of the report is a write to the API server, and a running guest's disk keeps growing. */
 function measure(data: string): number {
   const blocks = readdirSync(data)
-    .filter((name) => name.startsWith('root.'))
+    .filter((name) => name.startsWith('root.') || dataDiskOfFile(name) !== undefined)
     .reduce((sum, name) => sum + (lstatSync(join(data, name), { throwIfNoEntry: false })?.blocks ?? 0), 0);
   return Number(Math.ceil(blocks / BLOCKS_PER_MIB).toPrecision(2));
 }

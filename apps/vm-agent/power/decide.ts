@@ -1,5 +1,6 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
 
+import { storageOf } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { LIVENESS_PROBE_FAILED } from '../../../core/compute-node/guest-faults.ts';
 import type { PowerRequest } from '../../../core/compute-node/protocol.ts';
 import { backoffMs } from '../../agent-common/failure.ts';
@@ -90,7 +91,7 @@ function decideWhileStarting(state: BootedState, request: PowerRequest, observat
   const medium = { isFromCd: isCdFirst, isMediumKnown: false };
   const started = updateBoot(state, { startedAtMs: nowMs, sequence: state.sequence, ...medium });
   if (isCdFirst) started.hasDiskBooted = undefined;
-  const dataDisks = observation.policy.dataDisks?.map(({ claimName }) => claimName);
+  const dataDisks = observation.policy.dataDisks?.map(storageOf);
   const counted = { ...started, bootCount: state.bootCount + 1, startFailures: 0, lastExit: undefined, dataDisks };
   return { state: completeRestart(counted, request), action: 'resume' };
 }

@@ -55,7 +55,7 @@ export interface PowerState
   /** A policy keeps the VM off until the next request. */
   isHalted?: boolean;
   notBeforeMs?: number;
-  /** The claims of the data disks with which the guest last ran. */
+  /** The `storageOf` each data disk with which the guest last ran. */
   dataDisks?: string[];
 }
 

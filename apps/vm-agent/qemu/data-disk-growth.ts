@@ -1,4 +1,4 @@
-/** Grows the data disks of a running qemu to the sizes that their claims have room for. */
+/** Grows the data disks of a running qemu to the sizes that their storage has room for. */
 import type { DataDisk } from '../../../core/compute-node/protocol.ts';
 import { backoffMs, messageOf } from '../../agent-common/failure.ts';
 import { diskField } from '../disk/data-disks.ts';

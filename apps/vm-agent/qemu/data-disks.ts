@@ -1,13 +1,15 @@
 /** The data disks as qemu arguments, and their names in what qemu reports. */
+
 import { basename } from 'node:path';
 import type { DiskBus } from '../../../core/compute-node/protocol.ts';
+import { dataDiskFile } from '../../../core/restic/record.ts';
 import type { PreparedDisk } from '../disk/data-disks.ts';
 import { dataDevice } from './disk-devices.ts';
 
 /** A data disk of a running guest. Its place in the list gives its PCI slot or SATA port. */
 export interface GuestDataDisk {
   name: string;
-  /** The name of the file in the claim, which gives the format. Absent for a block device. */
+  /** The name of its file, which gives the format and the place. Absent for a block device. */
   file?: string;
 }
 
@@ -18,6 +20,9 @@ interface DataDiskNode {
 }
 
 const NODE_PREFIX = 'data-';
+
+/** A file in a claim never has this name. */
+export const isBesideRoot = ({ name, file }: GuestDataDisk): boolean => file === dataDiskFile(name);
 
 export const dataDiskNode = ({ name, path, format, isDevice, useDirectIo }: PreparedDisk): object => ({
   'node-name': NODE_PREFIX + name,

@@ -3,7 +3,7 @@
 import type { PowerStatus } from '../../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { findUnsafeMemory } from '../old-formats.ts';
-import { readDataDisks } from './data-disks.ts';
+import { isBesideRoot, readDataDisks } from './data-disks.ts';
 
 export const NO_DIRECT_IO = 'NoDirectIo';
 
@@ -12,7 +12,8 @@ export const valuesOf = (qemuArguments: readonly string[], option: string): stri
   qemuArguments.filter((_, index) => qemuArguments[index - 1] === option);
 
 export function findLiveBlocker(qemuArguments: readonly string[]): PowerStatus['liveBlocker'] {
-  const cached = readDataDisks(valuesOf(qemuArguments, '-blockdev')).find(({ useDirectIo }) => !useDirectIo);
+  const disks = readDataDisks(valuesOf(qemuArguments, '-blockdev'));
+  const cached = disks.find((disk) => !disk.useDirectIo && !isBesideRoot(disk));
   if (cached)
     return {
       reason: NO_DIRECT_IO,

@@ -1,4 +1,5 @@
 /** Observes qemu for the power state machine, and performs its actions. */
+import { storageOf } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import type { VmDirectories } from '../../../core/compute-node/pod/layout.ts';
 import type { Firmware, NodeReport, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { type Cause, causeOf } from '../../agent-common/failure.ts';
@@ -254,8 +255,8 @@ export class Machine {
   async prepareDataDisks({ dataDisks = [] }: VmDefinition, history: History): Promise<PreparedDisk[]> {
     const prepared: PreparedDisk[] = [];
     for (const disk of dataDisks) {
-      const wasBooted = history.dataDisks?.includes(disk.claimName) === true;
-      prepared.push(await prepareDataDisk(disk, this.#directories.dataDisks, wasBooted));
+      const wasBooted = history.dataDisks?.includes(storageOf(disk)) === true;
+      prepared.push(await prepareDataDisk(disk, this.#directories, wasBooted));
     }
     return prepared;
   }

@@ -40,7 +40,7 @@ export async function backUp(
   if (mismatched.length > 0)
     throw new AgentError(
       'DiskMissing',
-      `The VM's export and its claims differ in ${mismatched.join(', ')}. If spec.dataDisks has changed, stop and start the VM`,
+      `The VM's export and its status differ in ${mismatched.join(', ')}. If spec.dataDisks has changed, stop and start the VM`,
     );
   const text = JSON.stringify(record, undefined, 2);
   if (!parseRecord(text))

@@ -34,12 +34,16 @@ interface Target {
   /** In `directory`. */
   temporary: string;
   device?: string;
+  /** A data disk without a claim, whose file keeps its name. */
+  isBesideRoot?: boolean;
 }
 
 /** Says which restore has written the disk next to it. */
 const MARKER_FILE = 'restored-by';
 
 const markerOf = ({ restoreId, snapshot }: RestoreTask): string => `${restoreId} ${snapshot}\n`;
+const markerFileOf = ({ file, isBesideRoot }: Target): string =>
+  isBesideRoot ? `${MARKER_FILE}.${file}` : MARKER_FILE;
 const removeTree = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
 
 /** Returns the files whose disks existed before this restore. */
@@ -53,7 +57,8 @@ export async function restore(task: RestoreTask, context: TaskContext): Promise<
       throw mismatch(task.snapshot, `has no disk for ${target.field}`);
     await checkDeviceSize(target, target.virtualBytes, context.signal);
   }
-  if (task.isRootShared && pending.some(({ file }) => file === ROOT_FILE)) await checkRootSpace(task, context);
+  const besideRoot = pending.filter(({ file, isBesideRoot }) => isBesideRoot || file === ROOT_FILE);
+  if (task.isRootShared && besideRoot.length > 0) await checkRootSpace(task, besideRoot, context);
   const totalBytes = pending.reduce((sum, { virtualBytes }) => sum + virtualBytes, 0);
   let doneBytes = 0;
   try {
@@ -91,6 +96,7 @@ function listTargets(task: RestoreTask, record: SnapshotRecord, { directories }:
   return [
     ...Block.map(({ name }) => describe(name, directories.stage, pathOf(name))),
     ...Filesystem.map(({ name }) => describe(name, pathOf(name))),
+    ...(task.dataFiles ?? []).map((name) => ({ ...describe(name, directories.state), isBesideRoot: true })),
     ...(task.root ? [describe(undefined, directories.state)] : []),
   ];
 }
@@ -104,8 +110,8 @@ async function sortTargets(task: RestoreTask, targets: Target[]): Promise<{ pend
     const { directory, device, file } = target;
     for (const name of await readdir(directory))
       if (name.startsWith(DOWNLOAD_PREFIX)) await removeTree(join(directory, name));
-    if (device !== undefined || !(await hasDisk(directory))) pending.push(target);
-    else if (String(readShared(join(directory, MARKER_FILE))) !== markerOf(task)) kept.push(file);
+    if (device !== undefined || !(await hasDisk(target))) pending.push(target);
+    else if (String(readShared(join(directory, markerFileOf(target)))) !== markerOf(task)) kept.push(file);
     else {
       // The earlier attempt may have been killed right after its rename.
       await fsync(directory);
@@ -115,19 +121,24 @@ async function sortTargets(task: RestoreTask, targets: Target[]): Promise<{ pend
   return { pending: pending.filter(({ device }) => device === undefined || !areDevicesWritten), kept };
 }
 
-async function hasDisk(directory: string): Promise<boolean> {
+async function hasDisk({ directory, file, isBesideRoot }: Target): Promise<boolean> {
+  if (isBesideRoot) return existsSync(join(directory, file));
   if ((await readdir(directory)).some((name) => name.endsWith('.yielded'))) return true;
   const path = findRootDisk(directory)?.path;
   // `prepareDataDisk` also takes an empty disk.img for no disk.
   return path !== undefined && (path !== claimDisk(directory).path || (await stat(path)).size > 0);
 }
 
-async function checkRootSpace({ snapshot }: RestoreTask, { restic, directories }: TaskContext): Promise<void> {
+async function checkRootSpace(
+  { snapshot }: RestoreTask,
+  targets: Target[],
+  { restic, directories }: TaskContext,
+): Promise<void> {
   const entries = (await restic.run(['ls', '--no-lock', snapshot])).split('\n');
-  const root = entries
+  const bytes = entries
     .map((line) => parseJson<{ name?: string; size?: number }>(line))
-    .find((entry) => entry?.name === ROOT_FILE);
-  const shortage = findShortage(measureSpace(directories.state), root?.size ?? 0);
+    .reduce((sum, entry) => sum + (targets.some(({ file }) => file === entry?.name) ? (entry?.size ?? 0) : 0), 0);
+  const shortage = findShortage(measureSpace(directories.state), bytes);
   if (shortage !== undefined) throw new AgentError('NoSpace', `${diskField(undefined)}: ${shortage.message}`);
 }
 
@@ -187,15 +198,18 @@ async function install(task: RestoreTask, target: Target, signal: AbortSignal): 
     );
     return fsync(device);
   }
-  if (await hasDisk(directory))
+  if (await hasDisk(target))
     throw new AgentError('DiskExists', `${field}: the volume got another disk during the restore, which was kept`);
   const variables = join(directory, VARIABLES_FILE);
   if (files.includes(UEFI_FILE)) await renameDurably(join(temporary, UEFI_FILE), variables);
   // The variables of a lost disk would make this one boot with UEFI.
   else if (file === ROOT_FILE) await rm(variables, { force: true });
   await writeFile(join(temporary, MARKER_FILE), markerOf(task), { flag: 'wx' });
-  await renameDurably(join(temporary, MARKER_FILE), join(directory, MARKER_FILE));
-  await renameDurably(join(temporary, file), rootDisk(directory, 'qcow2').path);
+  await renameDurably(join(temporary, MARKER_FILE), join(directory, markerFileOf(target)));
+  await renameDurably(
+    join(temporary, file),
+    target.isBesideRoot ? join(directory, file) : rootDisk(directory, 'qcow2').path,
+  );
 }
 
 async function runQemuImg(field: string, args: string[], signal: AbortSignal): Promise<string> {

@@ -1,8 +1,8 @@
 /** The QMP commands of a snapshot. qemu/snapshot-nodes.ts describes its block nodes. */
 import type { BlockDevice, QmpClient } from '../qemu/qmp.ts';
 import { diskNodeOf, hasRole, type NodeRole, snapshotNode } from '../qemu/snapshot-nodes.ts';
+import { queryNodes } from '../transfer/drives.ts';
 import { ignoreRefusal } from '../transfer/helper.ts';
-import { queryNodes } from '../transfer/source/qemu.ts';
 import { onFreePort } from '../transfer/target/qemu.ts';
 import { type ExportedDisk, fileOfNode } from './details.ts';
 import { CLUSTER_BYTES } from './qcow2-writer.ts';

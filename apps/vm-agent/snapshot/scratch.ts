@@ -73,9 +73,9 @@ type LocatedDisk = DiskUsage & Pick<Scratch, 'directory' | 'field'>;
 /** A block volume has no room for a file. It uses the root disk's storage, in which it never grows. */
 function locate(disk: DiskUsage, { directories, definition }: VmStorage): LocatedDisk {
   const dataDisk = definition.dataDisks?.find(({ name }) => name === dataDiskOfNode(disk.node));
-  if (dataDisk?.volumeMode === 'Filesystem')
+  if (dataDisk?.volumeMode === 'Filesystem' && dataDisk.claimName !== undefined)
     return { ...disk, directory: dataDiskPath(dataDisk.name, directories.dataDisks), field: diskField(dataDisk.name) };
-  const allocatedBytes = dataDisk ? disk.virtualBytes : disk.allocatedBytes;
+  const allocatedBytes = dataDisk?.volumeMode === 'Block' ? disk.virtualBytes : disk.allocatedBytes;
   return { ...disk, allocatedBytes, directory: directories.state, field: diskField(undefined) };
 }
 

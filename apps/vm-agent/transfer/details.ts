@@ -9,12 +9,9 @@ import type { DiskFormat } from '../disk/root-disk.ts';
 import { isCount } from '../inputs.ts';
 import type { PowerState } from '../power/types.ts';
 import { CPU_MODEL_PATTERN } from '../qemu/arguments.ts';
+import { type Drive, dataDiskOfDrive, FIXED_DRIVES } from './drives.ts';
 import type { CpuFeatures, Hardware } from './hardware.ts';
 import type { InheritedStatus } from './types.ts';
-
-/** The block nodes that are copied, which are also the names of their NBD exports. */
-export const DRIVES = ['root', 'uefi-variables', 'config'] as const;
-export type Drive = (typeof DRIVES)[number];
 
 type CarriedPower = Pick<
   PowerState,
@@ -34,8 +31,10 @@ type CarriedPower = Pick<
 export interface Offer {
   publicKey: string;
   format: DiskFormat;
-  bytes: { root: number } & Partial<Record<Drive, number>>;
-  /** What the root disk takes on the source's storage. */
+  bytes: { root: number } & Partial<Record<(typeof FIXED_DRIVES)[number], number>>;
+  /** The data disks beside the root disk. Absent if there is none, and in a `Copy`. */
+  dataDrives?: { drive: Drive; bytes: number }[];
+  /** What all these disks take on the source's storage. */
   allocatedBytes: number;
   /** Absent in a `Copy`. */
   move?: { power: CarriedPower; status: InheritedStatus };
@@ -108,6 +107,9 @@ const OFFER = object({
   publicKey,
   format: oneOf('qcow2', 'raw'),
   bytes: object({ root: upTo(2 ** 50), 'uefi-variables': optional(upTo(2 ** 24)), config: optional(upTo(2 ** 26)) }),
+  dataDrives: optional(
+    listOf(object({ drive: check((value) => isText(value) && dataDiskOfDrive(value) !== undefined), bytes: count })),
+  ),
   allocatedBytes: count,
   move: optional(
     object({
@@ -177,4 +179,7 @@ export const parseOffer = (details: string | undefined): Offer => OFFER(parseJso
 export const parseEndpoint = (details: string | undefined): Endpoint =>
   ENDPOINT(parseJson(details), 'endpoint') as Endpoint;
 
-export const drivesOf = ({ bytes }: Offer): Drive[] => DRIVES.filter((drive) => bytes[drive] !== undefined);
+export const drivesOf = ({ bytes, dataDrives = [] }: Offer): Drive[] => [
+  ...FIXED_DRIVES.filter((drive) => bytes[drive] !== undefined),
+  ...dataDrives.map(({ drive }) => drive),
+];

@@ -5,12 +5,15 @@
  *   root.<id>.incoming     what the target has received so far
  *   root.<id>.refused      that file after a refusal, or an empty one
  *   transfer.<id>.target   created after `.incoming`. If the root disk has taken that file's place, the target has accepted
+ *
+ * The files of the data disks keep their names. The target's marker lists them, and counts only while all are there.
  */
 import { readdirSync } from 'node:fs';
-import { rename, truncate, writeFile } from 'node:fs/promises';
+import { rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { dataDiskOfFile } from '../disk/data-files.ts';
 import { type DiskFormat, findRootDisk, rootDisk } from '../disk/root-disk.ts';
-import { fsync } from '../files.ts';
+import { fsync, readShared } from '../files.ts';
 import type { Answer } from './types.ts';
 
 /** `elsewhere` is a disk that was yielded to another attempt. */
@@ -22,8 +25,14 @@ const INCOMING = /^root\.([0-9a-f-]{36})\.incoming$/;
 const RECORD = /\.(yielded|incoming|refused|target)$/;
 
 /** A marker without a disk proves nothing: the storage has lost a file, before or after the commit. */
-export function readTargetRecord(id: string, names: readonly string[], hasOwnDisk: () => boolean): TargetRecord {
+export function readTargetRecord(
+  id: string,
+  names: readonly string[],
+  dataFiles: readonly string[],
+  hasOwnDisk: () => boolean,
+): TargetRecord {
   if (names.includes(`root.${id}.refused`)) return 'refused';
+  if (!dataFiles.every((file) => names.includes(file))) return 'none';
   if (names.includes(`root.${id}.incoming`)) return 'incoming';
   return names.includes(`transfer.${id}.target`) && hasOwnDisk() ? 'accepted' : 'none';
 }
@@ -39,7 +48,7 @@ export class DiskRecord {
 
   /** Makes the names durable before anything acts on them, even if an earlier agent was killed after its rename. */
   async read(): Promise<void> {
-    const names = readdirSync(this.#directory).filter((name) => RECORD.test(name));
+    const names = readdirSync(this.#directory).filter((name) => RECORD.test(name) || dataDiskOfFile(name));
     const listing = names.toSorted().join('/');
     if (listing !== this.#synced) await fsync(this.#directory);
     this.#synced = listing;
@@ -62,7 +71,7 @@ export class DiskRecord {
   }
 
   targetState(id: string): TargetRecord {
-    return readTargetRecord(id, this.#names, () => this.hasOwnDisk());
+    return readTargetRecord(id, this.#names, this.#listedFiles(id), () => this.hasOwnDisk());
   }
 
   hasOwnDisk(): boolean {
@@ -84,20 +93,22 @@ export class DiskRecord {
     if (name && original) await rename(join(this.#directory, name), join(this.#directory, original));
   }
 
-  async createIncoming(id: string): Promise<void> {
+  async createIncoming(id: string, dataFiles: readonly string[]): Promise<void> {
     // An earlier pod may have ended during an attempt that nobody has asked about since.
     for (const other of this.#names.flatMap((name) => INCOMING.exec(name)?.[1] ?? []).filter((other) => other !== id)) {
       await this.refuse(other);
-      await truncate(this.#refusedPath(other));
+      await this.#empty(other);
     }
     if (this.targetState(id) === 'none') await writeFile(this.incomingPath(id), '', { flag: 'wx' });
+    for (const file of dataFiles) await writeFile(join(this.#directory, file), '');
     // Without that file, the marker would make any root disk look accepted.
     await fsync(this.#directory);
-    await writeFile(join(this.#directory, `transfer.${id}.target`), '');
+    await writeFile(this.#markerPath(id), dataFiles.join('\n'), { flush: true });
   }
 
   async accept(id: string, format: DiskFormat): Promise<void> {
     if (this.hasOwnDisk()) throw new Error('The storage of spec.root has got another root disk');
+    for (const file of this.#listedFiles(id)) await fsync(join(this.#directory, file));
     await fsync(this.incomingPath(id));
     await rename(this.incomingPath(id), rootDisk(this.#directory, format).path);
   }
@@ -109,7 +120,23 @@ export class DiskRecord {
 
   /** Frees the space of a partial disk, and keeps its name. */
   async emptyRefused(id: string): Promise<void> {
-    if (this.targetState(id) === 'refused') await truncate(this.#refusedPath(id));
+    if (this.targetState(id) === 'refused') await this.#empty(id);
+  }
+
+  async #empty(id: string): Promise<void> {
+    await truncate(this.#refusedPath(id));
+    if (!this.hasOwnDisk())
+      for (const file of this.#listedFiles(id)) await rm(join(this.#directory, file), { force: true });
+  }
+
+  #markerPath(id: string): string {
+    return join(this.#directory, `transfer.${id}.target`);
+  }
+
+  #listedFiles(id: string): string[] {
+    return String(readShared(this.#markerPath(id)) ?? '')
+      .split('\n')
+      .filter(dataDiskOfFile);
   }
 
   #refusedPath(id: string): string {

@@ -28,7 +28,7 @@ export interface Hardware extends Card {
   hasCdromDrive?: boolean;
   /** Absent for a guest that 0.9 or earlier has booted. */
   hasSerialNumber?: boolean;
-  /** They are not copied. Absent if there is none. */
+  /** Those in claims are not copied. Absent if there is none. */
   dataDisks?: GuestDataDisk[];
 }
 

@@ -70,7 +70,7 @@ export function findCopyObstacle(
     return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
   if (activeCopy !== undefined)
     return { reason: 'WaitingForCopy', message: `${subject} is busy with ComputeNodeBackup ${activeCopy.backup}` };
-  const outdated = instance && findOutdatedAgent(instance);
+  const outdated = instance && findOutdatedAgent(vm, instance);
   if (outdated !== undefined) return { ...outdated, message: `${subject}: ${outdated.message}` };
   const isLeaving = isTerminating(vm) && !(backup !== undefined && precedesDeletion(backup, vm));
   if (instance === undefined || isLeaving || !isSettled(vm, instance, role))

@@ -7,7 +7,7 @@ import type { Cause } from '../../cause.ts';
 import { outcomeOf, type TaskOutcome } from '../../restic/outcome.ts';
 import type { ListedSnapshot, ResticReport } from '../../restic/protocol.ts';
 import { findRepositoryObstacle, type ObservedRepository } from '../../restic/queue.ts';
-import { dataDiskFile, ROOT_FILE, UEFI_FILE } from '../../restic/record.ts';
+import { listDiskFiles, UEFI_FILE } from '../../restic/record.ts';
 import {
   awaitPod,
   type BackupAttempt,
@@ -131,11 +131,7 @@ function checkSnapshot({ backup, transfer }: UploadAttempt, { snapshot }: Restic
   if (snapshot?.record.attempt !== transfer.id || !('vm' in snapshot.record))
     return failed(reason, `Pod ${backupPodName(backup.metadata.name)} reported no snapshot of this backup`);
   const { vm, files } = snapshot.record;
-  const expected = [
-    ROOT_FILE,
-    ...(backup.status.firmware === 'UEFI' ? [UEFI_FILE] : []),
-    ...vm.claims.flatMap(({ dataDisk }) => (dataDisk === undefined ? [] : dataDiskFile(dataDisk))),
-  ];
+  const expected = [...listDiskFiles(vm), ...(backup.status.firmware === 'UEFI' ? [UEFI_FILE] : [])];
   const missing = expected.filter((file) => !files.some(({ name }) => name === file));
   if (missing.length === 0) return { kind: 'succeeded', snapshot };
   return failed(reason, `Snapshot ${snapshot.id} lacks ${missing.join(', ')}`);

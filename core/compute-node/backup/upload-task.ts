@@ -2,6 +2,7 @@
 
 import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import type { Backup } from '../../restic/backup.ts';
 import { SCHEDULE_LABEL } from '../../restic/listed.ts';
@@ -11,6 +12,7 @@ import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../../restic/protoc
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
 import { networkModeOf } from '../defaults.ts';
+import { dataFileGiB, listBesideRoot, listInClaims } from '../disks/data-disk-kinds.ts';
 import { DATA_OF_LABEL } from '../disks/discarded-claim.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
@@ -48,16 +50,20 @@ export function hashDisks({ vm, instance }: ObservedVm): string {
   const skipped = listExcludedDisks(vm);
   const dataDisks = status?.placement?.machine?.dataDisks;
   const claims = instance?.claims?.map(({ name, requestMiB, capacityMiB }) => `${name} ${requestMiB} ${capacityMiB}`);
-  const root = `${spec.root.sizeGiB} ${status?.rootSizeGiB}`;
+  const fileSizes = listSavedFiles(vm).map((name) => dataFileGiB(vm, name));
+  const root = [`${spec.root.sizeGiB} ${status?.rootSizeGiB}`, ...fileSizes].join(' ');
   return shortHash(
     canonicalJson({ pod: instance?.pod?.metadata.uid, root, dataDisks, skipped, claims: claims?.sort() }),
   );
 }
 
+const listSavedFiles = (vm: ComputeNode): string[] =>
+  listBesideRoot(vm.status?.placement?.machine).filter((name) => !isExcluded(vm, { name }));
+
 export function listSavedVolumeClaims(vm: StoredVm): ClaimUse[] {
   const { placement } = vm.status;
   const { claimName: root } = rootDiskOf(vm, placement);
-  const saved = (placement.machine?.dataDisks ?? []).filter(({ claimName }) => !isExcluded(vm, claimName));
+  const saved = listInClaims(placement.machine).filter((disk) => !isExcluded(vm, disk));
   const data = saved.map(({ name, claimName }) => ({ name: claimName, dataDisk: name }));
   return root === undefined ? data : [{ name: root }, ...data];
 }
@@ -72,10 +78,11 @@ export function toRecordedVolumeClaim(use: ClaimUse, { spec, status }: Persisten
 /** An edit of the disks or devices applies only at the next start. A claim that a recovery has replaced keeps its name in the spec. */
 function toManifest(vm: StoredVm): string {
   const { metadata, spec, status } = vm;
-  const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) => ({
-    name,
-    claimName: volumeClaimInSpec(vm, claimName),
-  }));
+  const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) =>
+    claimName === undefined
+      ? { name, sizeGiB: dataFileGiB(vm, name) }
+      : { name, claimName: volumeClaimInSpec(vm, claimName) },
+  );
   const booted = withDevicesOf(spec, status.placement.machine ?? {});
   const network = { ...booted.network, mode: networkModeOf(vm) };
   return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...booted, network, dataDisks } });
@@ -87,6 +94,8 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
   const { uuid = '', mac = '', rootSizeGiB = 0 } = vm.status;
   const rootGiB = Math.max(rootSizeGiB, vm.spec.root.sizeGiB ?? 0);
   const dataBytes = claims.reduce((sum, { dataDisk, sizeBytes }) => (dataDisk ? sum + sizeBytes : sum), 0);
+  const files = listSavedFiles(vm);
+  const filesGiB = files.reduce((sum, file) => sum + dataFileGiB(vm, file), 0);
   const hasUserData = userData !== undefined;
   return {
     repository,
@@ -95,7 +104,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
     labels: { [BACKUP_LABEL]: name, [DATA_OF_LABEL]: vm.metadata.name },
     tolerations: userTolerations(vm),
     stage: {
-      sizeGiB: volumeClaimGiBFor(rootGiB + dataBytes / 2 ** 30),
+      sizeGiB: volumeClaimGiBFor(rootGiB + filesGiB + dataBytes / 2 ** 30),
       storageClassName: backup.spec.storageClassName,
     },
     task: {
@@ -112,6 +121,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
           mac,
           manifest: toManifest(vm),
           claims,
+          dataDiskFiles: files.length > 0 ? files : undefined,
           skippedDataDisks: listExcludedDisks(vm),
           hasUserData,
           clusterUid,

@@ -1,10 +1,13 @@
-/** The size of a data disk follows its claim, which only the user expands. */
+/** The size of a data disk follows its claim, which only the user expands, or else its `sizeGiB`. */
+
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { Cause } from '../../cause.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { DataDisk } from '../protocol.ts';
+import { dataFileGiB, listExpectedFiles, listInClaims } from './data-disk-kinds.ts';
 import type { VolumeClaim } from './disk.ts';
+import { explainLackOfRoom, hasRoomForDisks } from './growth.ts';
 import { diskSizeFor } from './volume-claim-size.ts';
 
 /** A volume can be far larger than the request, as when many claims share one NFS export. */
@@ -17,6 +20,12 @@ export function attachedSizeMiB(claim: VolumeClaim, attached: readonly AttachedD
   return Math.min(earlier ?? Number.POSITIVE_INFINITY, roomMiB(claim));
 }
 
+export function toDefinedDisk(vm: PlacedVm, disk: AttachedDisk, instance: Pick<Instance, 'claims'>): DataDisk {
+  if (disk.claimName !== undefined) return withGrowth(disk, instance.claims);
+  const sizeMiB = dataFileGiB(vm, disk.name) * 1024;
+  return { ...disk, sizeMiB, growToMiB: hasRoomForDisks(vm, instance) ? sizeMiB : undefined };
+}
+
 /** A file grows only after an expansion, because a user may have put a smaller disk in the claim on purpose. */
 export function withGrowth(disk: AttachedDisk, claims: readonly VolumeClaim[] = []): DataDisk {
   const claim = claims.find(({ name }) => name === disk.claimName);
@@ -25,9 +34,27 @@ export function withGrowth(disk: AttachedDisk, claims: readonly VolumeClaim[] = 
   return roomMiB(claim) > (disk.sizeMiB ?? Number.POSITIVE_INFINITY) ? { ...disk, growToMiB: roomMiB(claim) } : disk;
 }
 
-/** Why a data disk is smaller than its claim asks for. */
-export function explainDataDiskSize({ status }: PlacedVm, { claims, agent }: Instance): Cause | undefined {
-  for (const { name, claimName } of status.placement.machine?.dataDisks ?? []) {
+function explainFileSize(vm: PlacedVm, instance: Instance): Cause | undefined {
+  for (const { name, sizeGiB } of vm.spec.dataDisks ?? [])
+    if (sizeGiB !== undefined && sizeGiB < dataFileGiB(vm, name))
+      return {
+        reason: 'CannotShrink',
+        message: `spec.dataDisks[${name}].sizeGiB is ${sizeGiB}, but the disk has ${dataFileGiB(vm, name)} GiB and never shrinks`,
+      };
+  if (listExpectedFiles(vm).length === 0 || hasRoomForDisks(vm, instance)) return undefined;
+  return explainLackOfRoom(
+    vm,
+    instance,
+    'spec.root and spec.dataDisks share a claim, and the guest pauses if that fills up',
+  );
+}
+
+/** Why a data disk does not have the size that its claim or its entry asks for. */
+export function explainDataDiskSize(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const { claims, agent } = instance;
+  const ofFile = explainFileSize(vm, instance);
+  if (ofFile !== undefined) return ofFile;
+  for (const { name, claimName } of listInClaims(vm.status.placement.machine)) {
     const { requestMiB = 0, capacityMiB = requestMiB } = claims?.find((claim) => claim.name === claimName) ?? {};
     if (capacityMiB < requestMiB)
       return {

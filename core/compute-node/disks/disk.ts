@@ -7,6 +7,7 @@ import { rootStorageOf } from '../defaults.ts';
 import { otherSideOf } from '../migration/record.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
 import { DISK_MISSING, type DiskOwner, type Remnant } from '../protocol.ts';
+import { listInClaims } from './data-disk-kinds.ts';
 
 export type DiskRef =
   { diskId: string; claimName?: undefined } | { namespace: string; claimName: string; diskId?: undefined };
@@ -100,7 +101,7 @@ export const isNodeLocal = (vm: ComputeNode, placement: Placement): boolean =>
 export function pointsAtAnotherVmsDisk(vm: ComputeNode): boolean {
   const placement = vm.status?.placement;
   if (placement?.owner === undefined || placement.owner === ownerOf(vm)) return false;
-  const namesClaims = placement.claimName !== undefined || placement.machine?.dataDisks !== undefined;
+  const namesClaims = placement.claimName !== undefined || listInClaims(placement.machine).length > 0;
   return isNodeLocal(vm, placement) || (namesClaims && placement.owner.startsWith(`${vm.metadata.namespace}/`));
 }
 
@@ -115,7 +116,7 @@ export function listDisksOf(vm: ComputeNode): DiskRef[] {
 }
 
 const listDataDisks = ({ metadata: { namespace = '' } }: ComputeNode, allocation?: Allocation): DiskRef[] =>
-  (allocation?.machine?.dataDisks ?? []).map(({ claimName }) => ({ namespace, claimName }));
+  listInClaims(allocation?.machine).map(({ claimName }) => ({ namespace, claimName }));
 
 function listProposedDisks(vm: ComputeNode, proposal: Allocation): DiskRef[] {
   const { diskId, claimName } = proposal;

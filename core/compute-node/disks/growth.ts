@@ -1,9 +1,10 @@
 import type { Cause } from '../../cause.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
+import { listExpectedFiles } from './data-disk-kinds.ts';
 import { isNodeLocal, rootDiskOf, type VolumeClaim } from './disk.ts';
 import { CLAIMS_UNKNOWN } from './resolve.ts';
-import { diskSizeFor, volumeClaimGiBFor } from './volume-claim-size.ts';
+import { diskSizeFor, rootVolumeClaimGiB } from './volume-claim-size.ts';
 
 type Claims = Pick<Instance, 'claims'>;
 
@@ -12,13 +13,25 @@ const FIELD = 'spec.root.sizeGiB';
 const rootClaimOf = (vm: PlacedVm, { claims }: Claims): VolumeClaim | undefined =>
   claims?.find(({ name }) => name === rootDiskOf(vm, vm.status.placement).claimName);
 
-/** Undefined while the claim has no room. A disk that outgrew its claim would pause the guest once it is full. */
+/** For the root disk and the files beside it. A disk that outgrew its claim would pause the guest once that is full. */
+export const hasRoomForDisks = (vm: PlacedVm, instance: Claims): boolean =>
+  isNodeLocal(vm, vm.status.placement) ||
+  (rootClaimOf(vm, instance)?.capacityMiB ?? 0) >= rootVolumeClaimGiB(vm) * 1024;
+
+export function explainLackOfRoom(vm: PlacedVm, instance: Claims, field: string): Cause {
+  const { claimName } = rootDiskOf(vm, vm.status.placement);
+  const advice = rootClaimOf(vm, instance)?.isManaged ? 'See its events' : 'Raise its request';
+  const problem = `PersistentVolumeClaim ${claimName} needs a capacity of ${rootVolumeClaimGiB(vm)}Gi. ${advice}`;
+  return {
+    reason: 'WaitingForClaim',
+    message: `${field}: ${instance.claims === undefined ? CLAIMS_UNKNOWN : problem}`,
+  };
+}
+
+/** Undefined while the claim has no room. */
 export function allowedSizeGiB(vm: PlacedVm, instance: Claims): number | undefined {
   const { sizeGiB } = vm.spec.root;
-  const { placement, rootSizeGiB = 0 } = vm.status;
-  if (sizeGiB === undefined || isNodeLocal(vm, placement) || rootSizeGiB >= sizeGiB) return sizeGiB;
-  const hasRoom = (rootClaimOf(vm, instance)?.capacityMiB ?? 0) >= volumeClaimGiBFor(sizeGiB) * 1024;
-  return hasRoom ? sizeGiB : undefined;
+  return (vm.status.rootSizeGiB ?? 0) >= (sizeGiB ?? 0) || hasRoomForDisks(vm, instance) ? sizeGiB : undefined;
 }
 
 /** The size of a new disk. The rest of a size that was raised before the import waits for the claim, like any growth. */
@@ -34,8 +47,9 @@ export function importSizeGiB(vm: PlacedVm, instance: Claims): number | undefine
 export function volumeClaimExpansion(vm: PlacedVm, instance: Claims): { name: string; sizeGiB: number } | undefined {
   const claim = rootClaimOf(vm, instance);
   const { sizeGiB = 0 } = vm.spec.root;
-  if (!claim?.isManaged || claim.capacityMiB === undefined || sizeGiB <= (vm.status.rootSizeGiB ?? 0)) return undefined;
-  const needed = volumeClaimGiBFor(sizeGiB);
+  const mayLackRoom = sizeGiB > (vm.status.rootSizeGiB ?? 0) || listExpectedFiles(vm).length > 0;
+  if (!claim?.isManaged || claim.capacityMiB === undefined || !mayLackRoom) return undefined;
+  const needed = rootVolumeClaimGiB(vm);
   return Math.max(claim.capacityMiB, claim.requestMiB) < needed * 1024
     ? { name: claim.name, sizeGiB: needed }
     : undefined;
@@ -53,15 +67,7 @@ export function explainSize(vm: PlacedVm, instance: Instance): Cause | undefined
       reason: 'CannotShrink',
       message: `${FIELD} is ${sizeGiB}, but the disk has ${rootSizeGiB} GiB and never shrinks`,
     };
-  if (allowedSizeGiB(vm, instance) === undefined) {
-    const { claimName } = rootDiskOf(vm, vm.status.placement);
-    const advice = rootClaimOf(vm, instance)?.isManaged ? 'See its events' : 'Raise its request';
-    const problem = `PersistentVolumeClaim ${claimName} needs a capacity of ${volumeClaimGiBFor(sizeGiB)}Gi. ${advice}`;
-    return {
-      reason: 'WaitingForClaim',
-      message: `${FIELD}: ${instance.claims === undefined ? CLAIMS_UNKNOWN : problem}`,
-    };
-  }
+  if (allowedSizeGiB(vm, instance) === undefined) return explainLackOfRoom(vm, instance, FIELD);
   const error = instance.agent?.growthError;
   if (error !== undefined)
     return { reason: 'GrowthFailed', message: error.includes(FIELD) ? error : `${FIELD}: ${error}` };

@@ -59,6 +59,10 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
   const placement = vm.status?.placement;
   const rootClaim = placement === undefined ? root.root.claimName : rootDiskOf(vm, placement).claimName;
   for (const [index, { name, claimName: nameInSpec }] of (vm.spec.dataDisks ?? []).entries()) {
+    if (nameInSpec === undefined) {
+      resolved.dataDisks.push({ name, volumeMode: 'Filesystem' });
+      continue;
+    }
     const claimName = volumeClaimInUse(vm, nameInSpec);
     const field = `spec.dataDisks[${index}].claimName`;
     if (claimName === rootClaim)

@@ -1,5 +1,6 @@
 /** A claim is larger than its disk, so that a full disk still fits beside the qcow2 and file system metadata. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { dataFileGiB, listExpectedFiles } from './data-disk-kinds.ts';
 
 const OVERHEAD_PERCENT = 8;
 /** The most that `status` can store. */
@@ -20,6 +21,15 @@ export const rootRoomGiB = (vm: ComputeNode): number =>
   imageRoomGiB(vm) + (vm.spec.cdrom !== undefined && vm.spec.root.storage === undefined ? CD_ROOM_GIB : 0);
 
 export const volumeClaimGiBFor = (diskGiB: number): number => Math.ceil((diskGiB * (100 + OVERHEAD_PERCENT)) / 100);
+
+const rootDiskGiB = (vm: ComputeNode): number =>
+  Math.max(vm.spec.root.sizeGiB ?? 0, vm.status?.rootSizeGiB ?? 0) || imageRoomGiB(vm);
+
+/** What the claim of a root disk needs for that disk and all the files beside it. */
+export function rootVolumeClaimGiB(vm: ComputeNode, rootGiB: number = rootDiskGiB(vm)): number {
+  const filesGiB = listExpectedFiles(vm).reduce((sum, name) => sum + dataFileGiB(vm, name), 0);
+  return volumeClaimGiBFor(rootGiB + filesGiB);
+}
 
 export const volumeClaimMiBFor = (diskMiB: number): number => Math.ceil((diskMiB * (100 + OVERHEAD_PERCENT)) / 100);
 

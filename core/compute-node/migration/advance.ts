@@ -8,6 +8,7 @@ import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { explainAwaitedCd } from '../cdrom.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import { chooseDiskOutcome, keepsDisk } from '../disks/release.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
@@ -184,7 +185,7 @@ const explainDoubt = ({ targetNode }: Migration): Cause => ({
 
 function explainEndOfDoubt(vm: PlacedVm, source: Instance, migration: Migration): Cause {
   const { isForced, targetNode } = migration;
-  const reboot = hasStaleMemory(migration, vm.status.placement.machine?.dataDisks !== undefined)
+  const reboot = hasStaleMemory(migration, listInClaims(vm.status.placement.machine).length > 0)
     ? '. The guest boots again, because it may have written to its data disks there'
     : '';
   const forced = { reason: ABORTED, message: `The disk was taken back from node ${targetNode} by force${reboot}` };

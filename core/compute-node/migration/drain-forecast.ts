@@ -6,6 +6,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { AGENT_OUTDATED } from '../agent-protocol.ts';
 import { networkModeOf } from '../defaults.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import { isPlaced, type Vm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -79,7 +80,7 @@ const withPowerOfSpec = (stored: ComputeNode, nowMs: number): Vm =>
 /** The data disks of the spec as the status has them. An entry is undefined until its claim has been placed. */
 function listAttachedDisks(vm: ComputeNode): (AttachedDisk | undefined)[] {
   const attached = [vm.status?.placement, vm.status?.nextPlacement].flatMap((each) => each?.machine?.dataDisks ?? []);
-  return (vm.spec.dataDisks ?? []).map((disk) =>
+  return listInClaims(vm.spec).map((disk) =>
     attached.find(({ claimName }) => claimName === volumeClaimInUse(vm, disk.claimName)),
   );
 }

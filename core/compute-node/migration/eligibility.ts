@@ -8,6 +8,7 @@ import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { findOutdatedAgent } from '../agent-protocol.ts';
 import { isEjecting } from '../cdrom.ts';
 import { networkModeOf } from '../defaults.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
@@ -54,7 +55,7 @@ export function findMachineBlocker(
     };
   if (network.podAnnotations !== undefined)
     return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
-  const exclusive = dataDisks.find(({ isShared }) => !isShared);
+  const exclusive = listInClaims({ dataDisks }).find(({ isShared }) => !isShared);
   return (
     exclusive && {
       reason: 'DataDisks',
@@ -87,7 +88,7 @@ export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undef
   const source = status.placement.node;
   if (node !== 'Ready')
     return { reason: 'NodeUnreachable', message: `Node ${source}, which has the disk, is not ready`, isLasting: true };
-  const outdated = findOutdatedAgent(instance);
+  const outdated = findOutdatedAgent(vm, instance);
   // On a node with new images, the kubelet is about to replace the VM's agent.
   if (outdated !== undefined)
     return { ...outdated, isLasting: runtime === undefined || !restartsSidecars(instance.kubeletVersion) };

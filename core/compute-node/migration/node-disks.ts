@@ -21,7 +21,7 @@ function isVolumeOnNode({ status }: PlacedVm, { claims }: Pick<Instance, 'claims
   return term !== undefined && others.length === 0 && isOneNode(term, status.placement.node);
 }
 
-/** A migration copies only the root disk, and not if that is in the user's own claim. */
+/** A migration copies only the root disk with the files beside it, and not if that is in the user's own claim. */
 export function hasNodeDiskToCopy(vm: PlacedVm, instance: Pick<Instance, 'claims' | 'pod'>): boolean {
   if (hasNoDiskYet(vm) || keepsVolumeClaim(vm)) return false;
   const { claimName } = rootDiskOf(vm, vm.status.placement);

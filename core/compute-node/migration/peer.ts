@@ -1,9 +1,11 @@
 /** The other side of a migration, in the form that the code for a VM's own pod and disk takes. */
+
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
 import { isActive } from '../../pods/predicates.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import { ownerOf } from '../disks/disk.ts';
 import { listSharedDisks } from '../disks/sharing.ts';
 import { instanceName, OUT_OF_SERVICE_TAINT, RECEIVER_ANNOTATION } from '../names.ts';
@@ -12,11 +14,11 @@ import type { TransferReport } from '../transfer.ts';
 import { activeMigration, type Reports } from './record.ts';
 
 /**
- * Only one pod can have a VM's fixed address, and only a live migration hands data disks from one qemu to the other. Any
- * other target of such a VM only receives the root disk, and is replaced by a full pod once the source pod is gone.
+ * Only one pod can have a VM's fixed address, and only a live migration hands claims from one qemu to the other. Any
+ * other target of such a VM only receives the files, and is replaced by a full pod once the source pod is gone.
  */
 export const needsReceiver = ({ spec, status }: ComputeNode, { machine }: Allocation): boolean =>
-  (machine?.dataDisks !== undefined && status?.migration?.mode !== 'Live') || spec.network.podAnnotations !== undefined;
+  (listInClaims(machine).length > 0 && status?.migration?.mode !== 'Live') || spec.network.podAnnotations !== undefined;
 
 export const isReceiver = (pod: Pod | undefined): boolean =>
   pod?.metadata.annotations?.[RECEIVER_ANNOTATION] === 'true';

@@ -26,7 +26,7 @@ export const isUndecided = (migration: Migration | undefined): boolean =>
   migration !== undefined && (TRANSFER_PHASES.includes(migration.phase) || migration.phase === 'Aborting');
 
 /**
- * For a migration that was refused: true if the guest may have written to its data disks on the target. A take-back
+ * For a migration that was refused: true if the guest may have written to the claims of its data disks on the target. A take-back
  * returns the root disk and the memory to the moment of the handover, but not those disks.
  */
 export const hasStaleMemory = (

@@ -2,6 +2,7 @@
 
 import { copyRequest } from '../backup/active-copy.ts';
 import { toPeer } from '../backup/reports.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { toPowerRequest } from '../power.ts';
 import type { PowerRequest } from '../protocol.ts';
@@ -21,7 +22,7 @@ export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
   if (migration === undefined || id === undefined || mode === undefined || frozen === undefined)
     return toPowerRequest(power);
   if (migration.phase === 'Refused') {
-    const isMemoryStale = hasStaleMemory(migration, placement.machine?.dataDisks !== undefined) || undefined;
+    const isMemoryStale = hasStaleMemory(migration, listInClaims(placement.machine).length > 0) || undefined;
     return { ...toPowerRequest(power), transfer: { id, role: 'Source', mode, order: 'TakeBack', isMemoryStale } };
   }
   if (!isUndecided(migration)) return toPowerRequest(power);

@@ -26,7 +26,7 @@ export function summarizeHandover(vm: PlacedVm, instance: Instance): ({ phase: V
 }
 
 export function liveMigratable(vm: PlacedVm, instance: Instance): Condition {
-  const blocker = findMigrationBlocker(vm) ?? findOutdatedAgent(instance) ?? findLiveBlocker(vm, instance);
+  const blocker = findMigrationBlocker(vm) ?? findOutdatedAgent(vm, instance) ?? findLiveBlocker(vm, instance);
   const type = 'LiveMigratable';
   return blocker === undefined
     ? { type, status: 'True', reason: type }

@@ -3,7 +3,9 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
+import { DATA_FILES_PROTOCOL } from '../agent-protocol.ts';
 import { networkModeOf } from '../defaults.ts';
+import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { DISK_REJECTIONS } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
 import { wantedNodeOf } from '../restore/overrides.ts';
@@ -67,6 +69,8 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
   if (node.bridgeError !== undefined && usesTap({ mode: networkModeOf(vm) })) return 'bridge';
+  const hasDataFiles = listBesideRoot(vm.spec).length > 0 || vm.status?.dataDiskFiles !== undefined;
+  if (hasDataFiles && (node.protocol ?? 0) < DATA_FILES_PROTOCOL) return 'oldAgent';
   return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
 

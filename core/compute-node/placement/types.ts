@@ -30,6 +30,8 @@ export interface NodeInventory extends NodeCpu {
   numaNodes: NumaNode[];
   /** Why the TAP device failed the node agent's check. Every mode but User needs it. */
   bridgeError?: string;
+  /** Of the node agent, whose image the VM's agent gets. */
+  protocol?: number;
 }
 
 export interface NodeFailure {

@@ -25,7 +25,7 @@ export const erasePodRef = (diskId: string): PodRef => ({ namespace: SYSTEM_NAME
  * The config drive is only in the pod's memory.
  */
 const KEEP_SCRIPT = `files=$(ls "$1"/data) || exit 0
-case "$files" in *root.*) ;; *) exec rm -rf "$1" ;; esac
+case "$files" in *root.* | *data-*.qcow2*) ;; *) exec rm -rf "$1" ;; esac
 rm -rf "$1"/data/import.* "$1"/data/.holdfast-restore-* "$1"/data/holdfast-snapshot.scratch`;
 
 /** The pod also succeeds if the disk is already gone. */

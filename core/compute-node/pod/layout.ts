@@ -48,6 +48,8 @@ export const OWNER_FILE = 'owner.json';
 
 /** The parent of `state` on the node, if the disk is node-local. */
 export const STATE_PARENT_DIRECTORY = '/vm/state-parent';
+/** Only in the pod that carries data disks over: the `state` that the VM has left. */
+export const EARLIER_STATE_DIRECTORY = '/vm/earlier-state';
 /** Holds a shell for the containerDisk image, which has none. */
 export const TOOLS_DIRECTORY = '/vm/tools';
 

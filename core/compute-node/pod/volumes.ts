@@ -2,6 +2,7 @@
 
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import { AGENT_MOUNTS, annotationFile, TOKEN_VOLUME } from '../../pods/agent-pod.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_IMAGE_ANNOTATION, DEFINITION_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
 import type { VmDefinition } from '../protocol.ts';
@@ -27,21 +28,23 @@ export const MOUNTS = {
 
 const claimVolume = (name: string, claimName: string): object => ({ name, persistentVolumeClaim: { claimName } });
 
-export function rootVolumes({ diskId, claimName }: DiskRef): object[] {
-  if (diskId === undefined) return [claimVolume(MOUNTS.state.name, claimName)];
-  return [
-    { name: MOUNTS.stateParent.name, hostPath: { path: nodeDirectory(diskId), type: 'DirectoryOrCreate' } },
-    { name: MOUNTS.state.name, hostPath: { path: `${nodeDirectory(diskId)}/data`, type: 'DirectoryOrCreate' } },
-  ];
-}
+const nodeVolume = (name: string, path: string): object => ({ name, hostPath: { path, type: 'DirectoryOrCreate' } });
+
+export const stateVolume = (name: string, { diskId, claimName }: DiskRef): object =>
+  diskId === undefined ? claimVolume(name, claimName) : nodeVolume(name, `${nodeDirectory(diskId)}/data`);
+
+export const rootVolumes = (disk: DiskRef): object[] => [
+  ...(disk.diskId === undefined ? [] : [nodeVolume(MOUNTS.stateParent.name, nodeDirectory(disk.diskId))]),
+  stateVolume(MOUNTS.state.name, disk),
+];
 
 const dataVolumeName = (disk: string): string => `disk-${disk}`;
 
-export const dataDiskVolumes = (disks: AttachedDisk[] = []): object[] =>
-  disks.map(({ name, claimName }) => claimVolume(dataVolumeName(name), claimName));
+export const dataDiskVolumes = (dataDisks?: AttachedDisk[]): object[] =>
+  listInClaims({ dataDisks }).map(({ name, claimName }) => claimVolume(dataVolumeName(name), claimName));
 
-export const dataDiskMounts = ({ dataDisks = [] }: Pick<VmDefinition, 'dataDisks'>): object[] =>
-  dataDisks
+export const dataDiskMounts = (definition: Pick<VmDefinition, 'dataDisks'>): object[] =>
+  listInClaims(definition)
     .filter(({ volumeMode }) => volumeMode === 'Filesystem')
     .map(({ name }) => ({ name: dataVolumeName(name), mountPath: dataDiskPath(name) }));
 

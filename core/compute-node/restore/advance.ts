@@ -95,7 +95,7 @@ export function nextRestoreStep(vm: PlacedVm, instance: Instance, nowMs: number)
   const { restorePod } = instance;
   if (restorePod !== undefined)
     return restore.task !== undefined && restorePod.report?.state === 'succeeded' ? 'restoreVmUserData' : undefined;
-  const mayStart = instance.node === 'Ready' && isDue(restore, nowMs) && !findRestoreObstacle(restore, instance);
+  const mayStart = instance.node === 'Ready' && isDue(restore, nowMs) && !findRestoreObstacle(vm, restore, instance);
   if (awaitsUserData(vm)) return mayStart ? 'restoreVmUserData' : undefined;
   if (!hasPreparedVolumes(vm, instance)) return undefined;
   if (listPendingDisks(vm, restore).length === 0) return 'completeVmRestore';
@@ -115,6 +115,7 @@ export function hasPreparedVolumes(vm: PlacedVm, { pod, agent }: Instance): bool
 
 /** Why no restic pod may start. A repair of the repository can end a snapshot's problem, so none of these is final. */
 export function findRestoreObstacle(
+  vm: PlacedVm,
   restore: Restore,
   instance: Instance,
 ): (Cause & { isLasting?: boolean }) | undefined {
@@ -129,9 +130,8 @@ export function findRestoreObstacle(
     return { reason: 'RepositoryNotFound', message: `${subject} does not exist`, isLasting: true };
   if (removesData(source.repository))
     return { reason: 'WaitingForRepository', message: `${subject} is removing old data` };
-  if (runtime !== undefined) return undefined;
-  const outdated = findOutdatedAgent(instance);
-  return outdated
-    ? { ...outdated, isLasting: true }
-    : { reason: 'NodeAgentNotReady', message: 'The node agent is not ready' };
+  // The restic pod has the image of the node agent, whatever the VM's own agent is.
+  const outdated = findOutdatedAgent(vm, runtime ? { ...instance, agent: undefined } : instance);
+  if (outdated !== undefined) return { ...outdated, isLasting: true };
+  return runtime ? undefined : { reason: 'NodeAgentNotReady', message: 'The node agent is not ready' };
 }

@@ -2,6 +2,7 @@
  * The commands `restore` and `undoRestore`. Each is a recovery that stays on its node: the guest shuts down, and one status
  * write gives the VM other disks. Nothing is ever written to the disks that it had, so a restore can be undone while they exist.
  */
+
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -10,13 +11,15 @@ import type { EarlierDisks, Recovery } from '../../../crds/compute/recovery.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { ROOT_FILE } from '../../restic/record.ts';
-import { isExcluded } from '../backup/disks.ts';
+import { isPlacedDiskExcluded } from '../backup/disks.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
+import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
 import { findRestoreObstacle } from './advance.ts';
+import { pendingCarry, withCarry } from './carry.ts';
 import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
 import { checkBackup } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
@@ -93,6 +96,8 @@ function findRefusal(vm: PlacedVm, instance: Instance, isUndo: boolean): string 
     return `Node ${placement.node} is cordoned or marked for removal, and a drain would pass over the VM's disks. ${advice}`;
   }
   if (isUnfinished) return undefined;
+  // The newest data of those disks is on the volume that another restore would stop holding.
+  if (pendingCarry(vm) && !isUndo) return 'The VM is still copying its data disks. Wait until that has ended';
   const hasDisks = stage !== 'copying' && backupToRestore(vm) === undefined;
   if (hasDisks && request !== 'leavingNode') return undefined;
   return recovery === undefined
@@ -115,7 +120,7 @@ export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: In
   if (source.backup?.status?.phase !== 'Completed')
     return `backup: ComputeNodeBackup ${backup} is not Ready: ${source.backup?.status?.message}`;
   const restore = beginRestore('', source.backup);
-  const obstacle = restore && findRestoreObstacle(restore, { ...instance, source });
+  const obstacle = restore && findRestoreObstacle(vm, restore, { ...instance, source });
   return obstacle?.isLasting ? obstacle.message : undefined;
 }
 
@@ -148,7 +153,9 @@ export const cancel = (vm: PlacedVm, recovery: Recovery, message?: string): Chan
 /** The VM's disks that the backup has, and that the VM does not exclude now. One in a claim has only the root disk. */
 export function listDisksIn(vm: StoredVm, { status }: ComputeNodeBackup): RestoredDisk[] {
   const files = status?.snapshot?.files ?? [{ name: ROOT_FILE, virtualBytes: 0 }];
-  return listPlacedDisks(vm).filter((disk) => bytesOf({ files }, disk) !== undefined && !isExcluded(vm, disk.volume));
+  return listPlacedDisks(vm).filter(
+    (disk) => bytesOf({ files }, disk) !== undefined && !isPlacedDiskExcluded(vm, disk),
+  );
 }
 
 /** Gives the VM new volumes for the disks of `listDisksIn`. */
@@ -162,6 +169,7 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
   const spec = { ...vm.spec, dataDisks: placement.machine?.dataDisks };
   const plan = { spec, recovery: recovery!, lost, backup };
   const status = toRecoveredStatus(base, plan, { ...placement, ...NO_DISK_IDS }, identity);
+  const earlier = recordDisks(base, lost, identity.placedAt);
   return {
     ...status,
     migration,
@@ -176,7 +184,11 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
         ? { id: identity.instanceId, backup: backup.metadata.name, at: identity.placedAt }
         : undefined,
       ignoredNodeName: recovery?.ignoredNodeName,
-      earlier: { ...recordDisks(base, lost, identity.placedAt), replacedBy: identity.instanceId },
+      earlier: withCarry(
+        base,
+        { ...earlier, replacedBy: identity.instanceId },
+        listBesideRoot(earlier.placement.machine),
+      ),
     },
   };
 }
@@ -189,7 +201,7 @@ const NO_DISK_IDS = { adoptedBy: undefined, diskId: undefined, claimName: undefi
 /** Gives the VM the disks that the latest restore has replaced. Those of the restore are kept if a guest may have used them. */
 export function toUndoneStatus(vm: PlacedVm, at: string): Status {
   const { status } = vm;
-  const { placement, boots, restore, rootCopy, rootSizeGiB } = undoableDisks(vm)!;
+  const { placement, boots, restore, rootCopy, rootSizeGiB, dataDiskFiles } = undoableDisks(vm)!;
   const { instanceId, adoptedBy, diskId, claimName, machine } = placement;
   const current = status.placement.machine;
   const dataDisks = current?.dataDisks?.map(
@@ -208,6 +220,7 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
     power: onOtherDisks(vm),
     restore,
     rootSizeGiB,
+    dataDiskFiles,
     recovery: {
       ...status.recovery!,
       ...toPrevious(vm),
@@ -216,7 +229,10 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
       rootCopy,
       earlierBoots: status.bootCount - boots,
       replacedClaims: replaceClaims(vm, given, disks),
-      earlier: restoreStateOf(vm).stage === 'copyingInPlace' ? undefined : recordDisks(vm, given, at),
+      earlier:
+        restoreStateOf(vm).stage === 'copyingInPlace'
+          ? undefined
+          : withCarry(vm, recordDisks(vm, given, at), listBesideRoot(machine)),
     },
   };
 }
@@ -227,7 +243,7 @@ const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'isPreviousUnused
 });
 
 function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], replacedAt: string): EarlierDisks {
-  const { placement, restore, rootSizeGiB, bootCount, recovery } = status;
+  const { placement, restore, rootSizeGiB, dataDiskFiles, bootCount, recovery } = status;
   const { machine } = placement;
   const dataDisks = machine?.dataDisks?.filter(({ name }) => disks.some(({ dataDisk }) => dataDisk === name));
   return {
@@ -236,6 +252,7 @@ function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], repla
     restore,
     rootCopy: recovery?.rootCopy,
     rootSizeGiB,
+    dataDiskFiles,
     boots: bootCount - (recovery?.earlierBoots ?? 0),
   };
 }

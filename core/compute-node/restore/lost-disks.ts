@@ -5,7 +5,7 @@ import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { Cause } from '../../cause.ts';
 import { isOneNode } from '../../pods/node-pins.ts';
 import { findNewestGoodBackup, isGoodBackup } from '../../restic/listed.ts';
-import { isExcluded } from '../backup/disks.ts';
+import { isPlacedDiskExcluded } from '../backup/disks.ts';
 import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import type { Instance, StoredVm } from '../observation.ts';
@@ -27,7 +27,11 @@ function isLost(claim: VolumeClaim | undefined, node: string): boolean {
 function listWantedDisks(vm: StoredVm): RestoredDisk[] {
   return listPlacedDisks(vm).flatMap((disk) => {
     if (disk.dataDisk === undefined) return disk;
-    const wanted = vm.spec.dataDisks?.find(({ claimName }) => volumeClaimInUse(vm, claimName) === disk.volume);
+    const wanted = vm.spec.dataDisks?.find(({ name, claimName }) =>
+      claimName === undefined
+        ? disk.isBesideRoot && name === disk.dataDisk
+        : volumeClaimInUse(vm, claimName) === disk.volume,
+    );
     return wanted === undefined ? [] : { ...disk, dataDisk: wanted.name };
   });
 }
@@ -42,9 +46,10 @@ interface NamedBackup {
 export function listLostDisks(vm: StoredVm, { claims }: Pick<Instance, 'claims'>): RestoredDisk[] | undefined {
   const { placement } = vm.status;
   const isLocal = ({ dataDisk }: RestoredDisk): boolean => dataDisk === undefined && isNodeLocal(vm, placement);
-  const disks = listWantedDisks(vm);
+  const wanted = listWantedDisks(vm);
+  const disks = wanted.filter(({ isBesideRoot }) => !isBesideRoot);
   if (claims === undefined && !disks.every(isLocal)) return undefined;
-  return disks.filter(
+  const lost = disks.filter(
     (disk) =>
       isLocal(disk) ||
       isUnfinished(vm, disk) ||
@@ -53,6 +58,8 @@ export function listLostDisks(vm: StoredVm, { claims }: Pick<Instance, 'claims'>
         placement.node,
       ),
   );
+  // The files beside the root disk go with it.
+  return wanted.filter(({ volume }) => lost.some((disk) => disk.volume === volume));
 }
 
 /** Returns the disks to restore, or why the VM cannot be recovered. */
@@ -64,7 +71,7 @@ export function findLostDisks(
   const lost = listLostDisks(vm, instance);
   if (lost === undefined) return { reason: 'ClaimsUnknown', message: `The disks cannot be checked: ${CLAIMS_UNKNOWN}` };
   if (lost.length === 0) return lost;
-  const excluded = lost.filter(({ volume }) => isExcluded(vm, volume)).map(fieldOf);
+  const excluded = lost.filter((disk) => isPlacedDiskExcluded(vm, disk)).map(fieldOf);
   if (excluded.length > 0)
     return unusable(
       `The VM has lost ${excluded.join(', ')}, which it excludes from backups. To recover it without that data, name a new claim, or remove the entry`,

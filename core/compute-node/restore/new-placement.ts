@@ -1,9 +1,11 @@
 /** Gives a VM that is being recovered its new placement, with new volumes for the disks that it has lost. */
+
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Recovery, ReplacedVolumeClaim } from '../../../crds/compute/recovery.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
+import { listInClaims } from '../disks/data-disk-kinds.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { nodeNotReady } from '../migration/abort.ts';
 import { fail, withCause } from '../migration/advance.ts';
@@ -35,7 +37,9 @@ const ignoredNodeName = ({ spec, recovery }: RecoveryPlan): string | undefined =
 export function withoutLostDisks(vm: PlacedVm, plan: RecoveryPlan): ComputeNode {
   const { placement, failedNodes = [] } = vm.status;
   const nodeName = wantedNodeOf(vm) === plan.recovery.node ? undefined : wantedNodeOf(vm);
-  const dataDisks = plan.spec.dataDisks?.filter(({ name }) => !findLost(plan, name));
+  const dataDisks = plan.spec.dataDisks?.filter(
+    ({ name, claimName }) => claimName === undefined || !findLost(plan, name),
+  );
   const spec = { ...plan.spec, dataDisks, placement: { ...plan.spec.placement, nodeName } };
   // The node of an earlier attempt may be why that failed.
   const status = { ...vm.status, failedNodes: [...failedNodes, `${placement.cluster}/${placement.node}`] };
@@ -56,7 +60,7 @@ export type Identity = Pick<Placement, 'instanceId' | 'placedAt'>;
 function toPlacement(vm: PlacedVm, plan: RecoveryPlan, allocation: Allocation, identity: Identity): Placement {
   const before = vm.status.placement;
   const dataDisks = (plan.spec.dataDisks ?? []).flatMap(({ name }) => {
-    const lost = before.machine?.dataDisks?.find(({ claimName }) => claimName === findLost(plan, name)?.volume);
+    const lost = listInClaims(before.machine).find(({ claimName }) => claimName === findLost(plan, name)?.volume);
     if (lost === undefined) return allocation.machine?.dataDisks?.find((disk) => disk.name === name) ?? [];
     return { ...lost, name, claimName: `${instanceName(vm.metadata.name, identity.instanceId)}-${name}` };
   });
@@ -78,8 +82,8 @@ export function replaceClaims(
   given: readonly RestoredDisk[],
   disks: readonly RestoredDisk[],
 ): ReplacedVolumeClaim[] {
-  const added = disks.flatMap(({ dataDisk, volume }) => {
-    const old = given.find((disk) => disk.dataDisk === dataDisk);
+  const added = disks.flatMap(({ dataDisk, volume, isBesideRoot }) => {
+    const old = given.find((disk) => disk.dataDisk === dataDisk && !disk.isBesideRoot && !isBesideRoot);
     const name = old && (dataDisk === undefined ? vm.spec.root.claimName : volumeClaimInSpec(vm, old.volume));
     return name === undefined ? [] : { name, replacement: volume };
   });
@@ -131,6 +135,8 @@ export function toRecoveredStatus(
       isPreviousUnused: activeRestore(vm) && true,
       // The agent's state is stored with the root disk.
       earlierBoots: isRootLost ? status.bootCount : recovery.earlierBoots,
+      // What was to be carried over is lost with a node-local disk, or replaced by the backup.
+      earlier: isRootLost ? recovery.earlier && { ...recovery.earlier, filesToCarry: undefined } : recovery.earlier,
       rootCopy: isRootLost ? undefined : recovery.rootCopy,
       ignoredNodeName: ignoredNodeName(plan),
       replacedClaims: replaceClaims(vm, lost, disks),

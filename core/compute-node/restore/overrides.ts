@@ -29,5 +29,8 @@ export const volumeClaimInSpec = (vm: ComputeNode, nameInUse: string): string =>
 /** For comparisons with the spec. */
 export const withVolumeClaimsOfSpec = (vm: ComputeNode, machine: Machine): Machine => ({
   ...machine,
-  dataDisks: machine.dataDisks?.map((disk) => ({ ...disk, claimName: volumeClaimInSpec(vm, disk.claimName) })),
+  dataDisks: machine.dataDisks?.map((disk) => ({
+    ...disk,
+    claimName: disk.claimName && volumeClaimInSpec(vm, disk.claimName),
+  })),
 });

@@ -47,10 +47,11 @@ export const bytesOf = ({ files }: Pick<Restore, 'files'>, disk: RestoredDisk): 
 
 export function listPlacedDisks(vm: StoredVm): RestoredDisk[] {
   const { placement } = vm.status;
-  return [
-    { volume: diskName(rootDiskOf(vm, placement)) },
-    ...(placement.machine?.dataDisks ?? []).map(({ name, claimName }) => ({ dataDisk: name, volume: claimName })),
-  ];
+  const root = { volume: diskName(rootDiskOf(vm, placement)) };
+  const dataDisks = (placement.machine?.dataDisks ?? []).map(({ name, claimName }) =>
+    claimName === undefined ? { dataDisk: name, ...root, isBesideRoot: true } : { dataDisk: name, volume: claimName },
+  );
+  return [root, ...dataDisks];
 }
 
 export const includesDisk = (disks: readonly RestoredDisk[] | undefined, { dataDisk, volume }: RestoredDisk): boolean =>

@@ -17,6 +17,8 @@ import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun, otherSideOf } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced, type PlacedVm, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
+import { hasPreparedVolumes } from './advance.ts';
+import { pendingCarry } from './carry.ts';
 import { findReasonToWait, requestRecovery } from './fence.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';
@@ -123,8 +125,10 @@ export function isLeavingPlacement(vm: PlacedVm): boolean {
 const isBusy = (vm: Vm): boolean => vm.status.activeCopy?.role === 'Source' || hasMigrationBegun(vm);
 
 /** The same step also gives up the placement that a recovery has left. */
-export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'replaceVmObjects' | undefined =>
-  restoreStateOf(vm).stage === 'releasingOldDisks' && node === 'Ready' && runtime ? 'replaceVmObjects' : undefined;
+export function nextEarlierDisksStep(vm: PlacedVm, instance: Instance): 'replaceVmObjects' | undefined {
+  const isDue = pendingCarry(vm) ? hasPreparedVolumes(vm, instance) : restoreStateOf(vm).stage === 'releasingOldDisks';
+  return isDue && instance.node === 'Ready' && instance.runtime ? 'replaceVmObjects' : undefined;
+}
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
 export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {

@@ -42,7 +42,7 @@ function summarizeAttempt(vm: PlacedVm, restore: Restore, instance: Instance, no
     return restoring(`Restoring the disks, ${Math.floor((100 * diskBytes) / diskTotalBytes)}%`);
   if (vm.status.stepError !== undefined) return { phase: 'Failed', ...vm.status.stepError };
   if (failure?.reason === DAMAGED) return { phase: 'Failed', ...failure };
-  const obstacle = task === undefined ? findRestoreObstacle(restore, instance) : undefined;
+  const obstacle = task === undefined ? findRestoreObstacle(vm, restore, instance) : undefined;
   if (obstacle !== undefined) return { phase: obstacle.isLasting ? 'Failed' : 'Provisioning', ...obstacle };
   if (failure !== undefined)
     return {
@@ -87,7 +87,7 @@ export function explainPartialRestore({ status: { restore } }: Vm): Cause | unde
     kept.length > 0 &&
       `These disks kept their data, which may be newer than ComputeNodeBackup ${backup} of ${takenAt}: ${kept.join(', ')}. ${adviseCopy(backup)}`,
     absent.length > 0 &&
-      `These disks are not in ComputeNodeBackup ${backup}, so they kept their data, or are empty if their claims are new: ${absent.join(', ')}`,
+      `These disks are not in ComputeNodeBackup ${backup}, so they kept their data, or are empty if they are new: ${absent.join(', ')}`,
     unlisted.length > 0 &&
       `These disks of ComputeNodeBackup ${backup} were not restored, because spec.dataDisks did not list them: ${unlisted.join(', ')}`,
   ].filter(Boolean);

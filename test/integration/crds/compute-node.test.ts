@@ -243,6 +243,22 @@ test('the other fields can be changed, with or without the optional immutable on
     expect(await edit(spec, patch)).toMatchObject({ status: 200, body: { spec: patch } });
 });
 
+test('a data disk keeps its kind, and cannot be set below the size that it has reached', async () => {
+  const withDisk = (disk: object) => ({
+    dataDisks: [
+      { name: 'a', ...disk },
+      { name: 'b', sizeGiB: 1 },
+    ],
+  });
+  const [file, claim] = [withDisk({ sizeGiB: 9 }), withDisk({ claimName: 'a' })];
+  expectRejection(await edit(file, claim), 'spec.dataDisks[0]', 'cannot change between');
+  expectRejection(await edit(claim, file), 'spec.dataDisks[0]', 'cannot change between');
+  const reached = (sizeGiB: number) => ({ dataDiskFiles: [{ name: 'a', sizeGiB }] });
+  expectRejection(await edit(file, withDisk({ sizeGiB: 4 }), reached(5)), 'spec.dataDisks', 'cannot shrink');
+  expect(await edit(file, withDisk({ sizeGiB: 5 }), reached(5))).toMatchObject({ status: 200 });
+  expect(await edit(file, { powerState: 'Stopped' }, reached(20))).toMatchObject({ status: 200 });
+});
+
 test('omitting a defaulted field is not a change', async () => {
   expect(await edit({}, { root: null, network: null, numa: null })).toMatchObject({ status: 200 });
 });

@@ -44,6 +44,8 @@ const MACHINE: Row[] = [
   ['an empty disk', 'root.sizeGiB', 0],
   ['two existing disks', 'root', { disk: 'a', claimName: 'b' }, 'Only one of', '.claimName'],
   ['a long serial number', 'dataDisks', [{ name: 'a'.repeat(21), claimName: 'a' }], undefined, '[0].name'],
+  ['a data disk without storage', 'dataDisks', [{ name: 'a' }], 'either a sizeGiB or a claimName', '[0]'],
+  ['a data disk in two places', 'dataDisks', [{ name: 'a', sizeGiB: 1, claimName: 'a' }], 'either a sizeGiB', '[0]'],
   ['a claim that is attached twice', 'dataDisks', ['a', 'b'].map((name) => ({ name, claimName: 'c' })), 'only once'],
   [
     'a StorageClass for a local disk',

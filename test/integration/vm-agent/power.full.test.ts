@@ -150,7 +150,7 @@ describeWith(HOST_POD_PREREQUISITES, 'the VM agent with qemu', () => {
   });
 
   test.each([
-    ['{"version":2}', 'newer agent'],
+    ['{"version":3}', 'newer agent'],
     ['{"vers', 'damaged'],
   ])('the state file %s is reported and kept', async (content, problem) => {
     const pod = new HostPod();

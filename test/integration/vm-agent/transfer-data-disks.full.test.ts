@@ -10,8 +10,8 @@ import { run } from '../../../tools/devstack/run.ts';
 import { releaseOf } from '../../replay/releases.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { checkOut } from '../upgrade/release.ts';
-import { acknowledged, waitForWrites } from './console-writer.ts';
-import { runCommand, typeCommand, waitForShell } from './guest-shell.ts';
+import { expectDataWrites, startDataWrites, waitForWrites } from './console-writer.ts';
+import { runCommand, waitForShell } from './guest-shell.ts';
 import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
 import { Relay } from './relay.ts';
 import { ROOT } from './small-storage.ts';
@@ -74,26 +74,10 @@ async function boot(claims: Claims, options?: PodOptions): Promise<HostPod> {
   return pod;
 }
 
-/** The guest writes record N to block N of each data disk, and then acknowledges it on its console. */
 async function bootWriter(claims: Claims, options?: PodOptions): Promise<HostPod> {
   const pod = await boot(claims, options);
-  const write = `printf '%4095s\\n' $i | dd of=$d bs=4096 seek=$((i-1)) iflag=fullblock oflag=direct conv=fsync 2>/dev/null`;
-  const loop = `for d in /dev/vd[c-j]; do ${write} || exit; done; echo "ack $i."; usleep 30000`;
-  await typeCommand(pod, `(i=0; while [ ! -e /run/stop ]; do i=$((i+1)); ${loop}; done) &`);
-  await waitForWrites(pod);
+  await startDataWrites(pod);
   return pod;
-}
-
-/** Ends the writes, and expects those of all `pods` on each disk. The last pod has the guest. */
-async function expectWrites(names: string[], ...pods: HostPod[]): Promise<void> {
-  const count = `dd if=/dev/$d iflag=direct bs=1M count=16 2>/dev/null | tr -d '\\0' | awk '$1 != NR { exit } { n = NR } END { print n }'`;
-  const list = `for d in $(ls /sys/block | grep 'vd[c-j]'); do echo $(cat /sys/block/$d/serial)=$(${count}); done`;
-  const output = await runCommand(pods.at(-1)!, `touch /run/stop; wait; ${list}`);
-  const found = [...output.matchAll(/(\w+)=(\d+)/g)];
-  const writes = pods.flatMap(acknowledged);
-  expect(new Set(writes).size).toBe(writes.length);
-  expect(found.map(([, name]) => name)).toEqual(names);
-  for (const [, , intact] of found) expect(Number(intact)).toBeGreaterThanOrEqual(Math.max(...writes));
 }
 
 async function expectRefusal(relay: Relay, reason: string, text: string): Promise<void> {
@@ -117,7 +101,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     await snapshot.read();
     expect(readdirSync(snapshot.stage)).toEqual(expect.arrayContaining(['data-raw.qcow2', 'data-qcow.qcow2']));
     await snapshot.release();
-    await expectWrites(Object.keys(claims), first, second, third);
+    await expectDataWrites(Object.keys(claims), first, second, third);
     await third.expectStatus({ state: 'running', bootCount: 1 });
     third.request('Stopped', { mode: 'Hard' });
     await third.expectStatus({ state: 'stopped' });
@@ -137,7 +121,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     await waitForWrites(source);
     await new Relay(source, target, LIVE).complete();
     await waitForWrites(target);
-    await expectWrites(['data'], source, target);
+    await expectDataWrites(['data'], source, target);
     await target.expectStatus({ state: 'running', bootCount: 1 });
   });
 
@@ -160,7 +144,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     await takeBack(true);
     await source.expectStatus({ state: 'running', bootCount: 2, crashCount: 0 });
     await waitForShell(source, 2);
-    await expectWrites(['data'], source);
+    await expectDataWrites(['data'], source);
   });
 
   test('stays if the target sees other files or has another claim, and nothing is created there', async () => {
@@ -192,7 +176,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a guest with shared data disks'
     other.stdin.end();
     await target.expectStatus({ state: 'running', bootCount: 1 });
     await waitForWrites(target);
-    await expectWrites(['data'], source, target);
+    await expectDataWrites(['data'], source, target);
   });
 
   test('cannot move live with a disk that is open without direct I/O', async () => {

@@ -1,4 +1,5 @@
 /** What people and accidents do to a cluster. An action returns what it acted on, or nothing if it does not apply. */
+
 import { vi } from 'vitest';
 import { isOfNode, toCandidate } from '../../../apps/client/compute-node/recovery.ts';
 import { applyRestore, planRestore } from '../../../apps/client/compute-node/restore.ts';
@@ -17,6 +18,7 @@ import { BEHAVIOR_LABEL } from '../../integration/compute-node/simulated-transfe
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { FakeClient } from '../../support/fixtures/fake-client.ts';
 import { type Cluster, type Machine, NAMESPACE, POD_GC_MS } from './cluster.ts';
+import { drawDataFiles, toggleDataFile } from './data-files.ts';
 import { servesBackup } from './drained-backups.ts';
 import { checkDrained, checkRecovery, checkRefusedUndo, WITHOUT_VIRTIO } from './invariants.ts';
 import type { Volume } from './world.ts';
@@ -159,7 +161,9 @@ const restore = onOne(
     });
     if (plan === undefined) return undefined;
     const vm = await applyRestore(client, plan, () => {});
-    cluster.world.guestOf(vm).data = snapshotOf(cluster, backup)?.data;
+    const { data, files, record } = snapshotOf(cluster, backup) ?? {};
+    const saved = Object.entries(files ?? {}).filter(([name]) => record?.vm.dataDiskFiles?.includes(name));
+    Object.assign(cluster.world.guestOf(vm), { data, files: Object.fromEntries(saved) });
     return backup.metadata.name;
   },
 );
@@ -259,7 +263,8 @@ export const ACTIONS: Record<string, [number, Action]> = {
       const { random, claimChance } = cluster.world;
       const disks = random.chance(claimChance) ? drawClaims(cluster) : { root: {} };
       const installation = { image: { empty: true }, root: { ...disks.root, sizeGiB: 1 }, cdrom: CD };
-      const vm = createVm(cluster, { ...disks, ...(random.chance(0.25) && installation) });
+      const files = cluster.world.hasDataFiles && { dataDisks: drawDataFiles(cluster.world) };
+      const vm = createVm(cluster, { ...disks, ...files, ...(random.chance(0.25) && installation) });
       return vm && describeVm(vm);
     },
   ],
@@ -316,6 +321,14 @@ export const ACTIONS: Record<string, [number, Action]> = {
       (vm) => !isTerminating(vm),
       ({ api }, { metadata, spec }) =>
         api.update(types.computeNodes, metadata, { spec: { cdrom: spec.cdrom ? null : CD } }),
+    ),
+  ],
+  'add or remove a data disk': [
+    0,
+    onVm(
+      (vm) => !isTerminating(vm) && !isMover(vm),
+      ({ api, world }, vm) =>
+        api.update(types.computeNodes, vm.metadata, { spec: { dataDisks: toggleDataFile(world, vm) } }),
     ),
   ],
   'abort a migration': [2, send('abortMigration', ({ status }) => status?.migration?.peer)],

@@ -1,4 +1,5 @@
 /** What runs on a node: the node agent, the agents of VMs, and the pods that erase a disk. */
+
 import { PROTOCOL } from '../../../core/compute-node/agent-protocol.ts';
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
 import { isMover } from '../../../core/compute-node/disks/mover.ts';
@@ -20,6 +21,7 @@ import {
   simulateTransfer,
 } from '../../integration/compute-node/simulated-transfer.ts';
 import type { Cluster, Machine } from './cluster.ts';
+import { checkDataFiles } from './data-files.ts';
 import { recordPower } from './fences.ts';
 import { checkBoot, checkDevices, describe, destroy } from './invariants.ts';
 import type { Volume, World } from './world.ts';
@@ -107,13 +109,15 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
     // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
     const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
+    if (!isOvertaken)
+      checkDataFiles(world, guest, volume, readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!);
     if (!isOvertaken) checkBoot(world, guest, volume);
     volume.bootCount++;
     world.write(volume);
   }
-  const { data, bootCount } = volume;
+  const { data, files, bootCount } = volume;
   if (request.snapshot && data && !world.sent.has(request.snapshot.id))
-    world.sent.set(request.snapshot.id, { data, bootCount, at: new Date().toISOString() });
+    world.sent.set(request.snapshot.id, { data, files, bootCount, at: new Date().toISOString() });
   // Like the real agent, this one leaves the drive alone during a transfer.
   const isInserted = isRunning && (request.transfer ? before?.cdrom?.isInserted : cdrom?.sha256 !== undefined);
   const isMissing = !hasDisk && !request.transfer && requireDisk;
@@ -126,6 +130,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     bootCount,
     crashCount: 0,
     rootSizeGiB: 1,
+    dataDiskFiles: Object.keys(files ?? {}).map((name) => ({ name, sizeGiB: 1 })),
     cdrom: cdrom && { isInserted },
     protocol: PROTOCOL,
     transfer: request.transfer && volume.transfer,
@@ -152,9 +157,9 @@ function transfer(world: World, volume: Volume, request: TransferRequest, behavi
   volume.transfer = { ...report, hasYielded: report.state === 'yielded' && request.mode !== 'Copy' };
   if (report.state === before) return;
   if (report.state === 'yielded')
-    world.sent.set(request.id, { data: volume.data!, bootCount: volume.bootCount, at: '', image: volume.image });
+    world.sent.set(request.id, { ...volume, data: volume.data!, at: '' });
   if (report.state !== 'accepted') return;
-  const { data, bootCount, image } = world.sent.get(request.id)!;
-  Object.assign(volume, { data, bootCount, image });
+  const { data, files, bootCount, image } = world.sent.get(request.id)!;
+  Object.assign(volume, { data, files, bootCount, image });
   world.seen.push('a disk moved');
 }

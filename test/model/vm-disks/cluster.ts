@@ -23,6 +23,7 @@ import { FakeApiServer } from '../../support/fixtures/fake-api-server.ts';
 import { mount, reportNode, runBackupAgent, runCleanup, runVmAgent } from './agents.ts';
 import { Controller } from './controller.ts';
 import { Copies } from './copies.ts';
+import { isCarryPod, runCarryPod } from './data-files.ts';
 import { checkReboot, evict } from './drains.ts';
 import { checkDeparture, checkProgress } from './fences.ts';
 import { checkFirstDisk, destroy, type Loss } from './invariants.ts';
@@ -237,6 +238,7 @@ export class Cluster {
     const { namespace, labels } = pod.metadata;
     if (labels?.[names.HOLD_LABEL] !== undefined) return;
     if (namespace === names.SYSTEM_NAMESPACE && labels?.[names.NAME_LABEL] === undefined) return runCleanup(this, pod);
+    if (isCarryPod(pod)) return runCarryPod(this, pod);
     const isRestic = labels?.[REPOSITORY_LABEL] !== undefined;
     const isVm = !isRestic && labels?.[BACKUP_LABEL] === undefined;
     if (pod.status?.phase === 'Running')

@@ -15,7 +15,7 @@ import {
   SNAPSHOT_SOURCE_ANNOTATION,
   TASK_FILE,
 } from '../../../core/restic/protocol.ts';
-import { RECORD_VERSION, ROOT_FILE, snapshotHost, snapshotTags } from '../../../core/restic/record.ts';
+import { dataDiskFile, RECORD_VERSION, ROOT_FILE, snapshotHost, snapshotTags } from '../../../core/restic/record.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { REPOSITORY_ID } from '../../support/fixtures/repository-listings.ts';
@@ -37,16 +37,21 @@ export async function runResticPod(cluster: Cluster, pod: Pod) {
 
 function backUp({ world, name: cluster }: Cluster, pod: Pod, task: BackupTask): ResticReport {
   if (!readAnnotation(pod, SNAPSHOT_SOURCE_ANNOTATION)) return { state: 'waiting', readerKey: 'key' };
-  const { data, at: takenAt } = world.sent.get(task.id)!;
+  const { data, files: dataFiles, at: takenAt } = world.sent.get(task.id)!;
   const id = createHash('sha256').update(task.id).digest('hex');
-  const files = [{ name: ROOT_FILE, virtualBytes: 2 ** 30 }];
+  const names = [ROOT_FILE, ...(task.record.vm.dataDiskFiles ?? []).map(dataDiskFile)];
+  const files = names.map((name) => ({ name, virtualBytes: 2 ** 30 }));
   const record = { ...task.record, version: RECORD_VERSION, attempt: task.id, takenAt, files };
-  world.bucket.set(id, { id, record, data, cluster });
+  world.bucket.set(id, { id, record, data, files: dataFiles, cluster });
   world.log(`    ${cluster}: stored ${record.backup} (${data})`);
   return { state: 'succeeded', snapshot: { id, record } };
 }
 
-function restore(cluster: Cluster, pod: Pod, { snapshot: id, restoreId, root }: RestoreTask): ResticReport {
+function restore(
+  cluster: Cluster,
+  pod: Pod,
+  { snapshot: id, restoreId, root, dataFiles = [] }: RestoreTask,
+): ResticReport {
   const snapshot = cluster.world.bucket.get(id);
   if (snapshot === undefined) return { state: 'failed', reason: 'SnapshotMissing' };
   const { namespace, labels } = pod.metadata;
@@ -55,8 +60,9 @@ function restore(cluster: Cluster, pod: Pod, { snapshot: id, restoreId, root }: 
   );
   if (replaced) cluster.world.seen.push(`a restore in place ${snapshot.isDamaged ? 'met damage' : 'succeeded'}`);
   if (snapshot.isDamaged) return { state: 'failed', reason: DAMAGED };
-  if (!root) return { state: 'succeeded', kept: [] };
+  if (!root && dataFiles.length === 0) return { state: 'succeeded', kept: [] };
   const volume = mount(cluster, pod);
+  for (const name of dataFiles) volume.files = { [name]: snapshot.files?.[name] ?? '', ...volume.files };
   if (volume.data === undefined) Object.assign(volume, { data: snapshot.data, restoredBy: restoreId });
   cluster.world.seen.push(snapshot.cluster === cluster.name ? 'a disk was restored' : 'a disk was restored elsewhere');
   return { state: 'succeeded', kept: volume.restoredBy === restoreId ? [] : [ROOT_FILE] };

@@ -46,6 +46,12 @@ const BACKUP_WEIGHTS = {
   ...{ 'back up': 2, 'back up into a claim': 2, 'drain a node of a backup': 20, uncordon: 3 },
 };
 
+const FILE_WEIGHTS = {
+  ...{ create: 4, write: 6, stop: 2, start: 4, migrate: 3, 'add or remove a data disk': 2, 'crash the controller': 2 },
+  ...{ 'back up': 4, restore: 1, 'restore in place': 6, 'undo a restore': 3, drain: 1, uncordon: 3, wait: 3 },
+  ...{ 'delete a VM': 1, 'take a disk back': 1, 'kill a node': 1, recover: 4 },
+};
+
 const repeatByWeight = (weights: Record<string, number>) =>
   Object.entries(weights).flatMap(([name, weight]) => Array<string>(weight).fill(name));
 
@@ -57,7 +63,7 @@ const listWeighted = (theme: string[]) =>
 /** A list as `subject` is a script: the names of the actions to take, in order. Needs a manual test clock. */
 export async function simulate(
   seed: number,
-  subject: 'disks' | 'fences' | 'backups' | 'budgets' | string[] = 'disks',
+  subject: 'disks' | 'fences' | 'backups' | 'budgets' | 'files' | string[] = 'disks',
   copies?: World['copies'],
 ) {
   vi.setSystemTime(Date.UTC(2026, 0, 1));
@@ -67,6 +73,12 @@ export async function simulate(
     if (subject === 'disks') await run(world, ['east', 'west'], listWeighted(THEMES[seed % THEMES.length]!));
     else if (subject === 'backups') await runDrainedBackups(world);
     else if (subject === 'budgets') await runBudgets(world);
+    else if (subject === 'files')
+      await run(
+        Object.assign(world, { hasDataFiles: true, dataDiskChance: 0 }),
+        ['east'],
+        repeatByWeight(FILE_WEIGHTS),
+      );
     else if (Array.isArray(subject)) await runScript(world, subject);
     else {
       world.claimChance = 0.9;

@@ -3,6 +3,7 @@ import { useTestClock } from '../../support/test-clock.ts';
 import { IS_FULL, seeds } from '../../support/tier.ts';
 import { ACTIONS } from './actions.ts';
 import { BUDGET_SITUATIONS } from './budgets.ts';
+import { FILE_SITUATIONS } from './data-files.ts';
 import { BACKUP_SITUATIONS } from './drained-backups.ts';
 import { DRAIN_SITUATIONS } from './drains.ts';
 import { FENCE_SITUATIONS } from './fences.ts';
@@ -116,6 +117,9 @@ test('an eviction never fails a backup, and a cordon never keeps one from comple
 
 test("a drain keeps as many replicas serving as the user's budget asks for, and ends", () =>
   check('budgets', BUDGET_SITUATIONS, 8));
+
+test('a data disk beside the root disk keeps its data, unless a person takes it back or its node dies', () =>
+  check('files', FILE_SITUATIONS, 8));
 
 test.for(seeds(60, { atLeast: 2 }))('seed %i gives the same trace beside a namespace with copies', async (seed) => {
   const { trace } = await simulate(seed);

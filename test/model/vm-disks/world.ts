@@ -9,11 +9,18 @@ import { Random } from '../random.ts';
 /** The writes that a disk has had, such as `1.4.9.`. No write occurs twice, so an ancestor is a prefix. */
 type Data = string;
 
+/** The data disks beside a root disk, by name. It is replaced, and never changed. */
+type Files = Readonly<Record<string, Data>>;
+
 /** One ComputeNode, from its creation on. */
 export interface Guest {
   uid: string;
   /** What its disk had when it last ran. */
   data?: Data;
+  files?: Files;
+  /** The volume and the names of the data disks of its latest boot. */
+  bootedFrom?: Volume;
+  attached?: string[];
   /** The earlier data that a person has asked for. */
   returnsTo: Set<Data>;
   /** The disk that its latest restore in place replaces, until a person undoes that. */
@@ -38,6 +45,9 @@ export interface Volume {
   name: string;
   node?: string;
   data?: Data;
+  files?: Files;
+  /** The copies of data disks to this volume that have ended. */
+  carried?: string[];
   guest?: Guest;
   /** The `spec.image` of the last VM that asked for one. */
   image?: string;
@@ -56,6 +66,7 @@ export interface Snapshot {
   id: string;
   record: SnapshotRecord;
   data: Data;
+  files?: Files;
   cluster: string;
   isDamaged?: boolean;
 }
@@ -65,7 +76,7 @@ export class World {
   readonly volumes = new Set<Volume>();
   readonly bucket = new Map<string, Snapshot>();
   /** What a VM's agent has sent to a migration's target or a backup's pod, by the ID of the transfer. */
-  readonly sent = new Map<string, { data: Data; bootCount: number; at: string; image?: string }>();
+  readonly sent = new Map<string, { data: Data; files?: Files; bootCount: number; at: string; image?: string }>();
   readonly events: (EventNote & { cluster: string; isDropped: boolean })[] = [];
   /** Each returns a violation. They run at the end, when every event has had time to appear. */
   readonly finalChecks: (() => string | undefined)[] = [];
@@ -77,6 +88,8 @@ export class World {
   claimChance = 0.25;
   /** The share of those that also have a data disk. The model's restic pod stores none, so their backups fail. */
   dataDiskChance = 0.25;
+  /** Whether new VMs have data disks beside their root disks. */
+  hasDataFiles = false;
   /** Whether a second namespace has copies of all objects, and whether `--namespaces` leaves it out. */
   copies?: 'served' | 'unlisted';
   readonly #guests = new Map<string, Guest>();
@@ -107,6 +120,8 @@ export class World {
 
   write(volume: Volume) {
     volume.data = `${volume.data ?? ''}${++this.#writes}.`;
-    volume.guest!.data = volume.data;
+    const guest = volume.guest!;
+    for (const name of guest.attached ?? []) volume.files = { ...volume.files, [name]: volume.data };
+    Object.assign(guest, { data: volume.data, files: volume.files });
   }
 }

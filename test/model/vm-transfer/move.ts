@@ -11,7 +11,7 @@ import { TARGET_PARTS, type TargetPart, TargetPod } from './target.ts';
 type Role = TransferRequest['role'];
 
 export class Move {
-  readonly target = new TargetPod();
+  readonly target: TargetPod;
   readonly source: SourcePod;
   readonly controller: Controller;
   /** Only in a live migration. In the other modes, no qemu of the target opens a data disk while the source's pod exists. */
@@ -33,7 +33,8 @@ export class Move {
   #rebootExcuse?: Excuse;
 
   constructor(setup: Setup, random: Random) {
-    const { mode, load = 'idle' } = setup;
+    const { mode, load = 'idle', dataDrives = [] } = setup;
+    this.target = new TargetPod(['root', ...dataDrives]);
     this.source = new SourcePod(mode !== 'Stopped', this.target);
     this.source.load = load;
     this.target.isReachable = setup.isTargetReachable ?? false;
@@ -93,7 +94,7 @@ export class Move {
   write(): void {
     const { source, target } = this;
     if (source.isGuestRunning) this.#acknowledged = ++source.writes;
-    if (target.qemu === 'running' && this.#isAccepted) this.#acknowledged = ++target.writes;
+    if (target.qemu === 'running' && this.#isAccepted) this.#acknowledged = target.write();
     else if (target.qemu === 'running') this.excuses.add('writesLostWithStorage');
     this.dataDisk?.write();
   }
@@ -183,7 +184,7 @@ export class Move {
       () => this.#crashSource(() => source.losePod()),
       () => target.losePod(),
       () => this.#loseTarget(),
-      () => source.failMirror(),
+      () => source.failMirror(this.#random),
       () => source.breakMigration(),
       () => this.abort(),
       () => (this.#nowMs += 60_000),

@@ -27,11 +27,12 @@ interface Qemu extends SourceQemu {
 /** The mirror catches up with a `busy` guest once its writes are limited, and with a `flooding` one once it is off. */
 export type GuestLoad = 'idle' | 'busy' | 'flooding';
 
+const FAILED_JOB = { state: 'concluded', error: 'Input/output error' };
 const NOT_CONVERGING = { reason: 'NotConverging' };
 
 export class SourcePod {
   disk: 'present' | 'yielded' = 'present';
-  /** The number of writes on the disk. */
+  /** The number of writes on each disk. */
   writes = 0;
   load: GuestLoad = 'idle';
   qemu?: Qemu;
@@ -96,8 +97,8 @@ export class SourcePod {
   advanceQemu(random: Random): void {
     const { qemu } = this;
     if (!qemu) return;
-    const [job] = qemu.jobs;
-    if (job && job.state !== 'concluded' && random.chance(0.5)) this.#advanceMirror(qemu, job);
+    const job = this.#pickOpenJob(random);
+    if (job && random.chance(0.5)) this.#advanceMirror(qemu, job);
     else if (qemu.isPressed && this.isGuestRunning) qemu.runState = 'shutdown';
     else if (qemu.migration.status === 'active') this.#setMigration('pre-switchover', 'finish-migrate');
     else if (qemu.migration.status === 'device') {
@@ -106,10 +107,14 @@ export class SourcePod {
     }
   }
 
-  /** The migration goes on, and can complete. */
-  failMirror(): void {
-    const job = this.qemu?.jobs.find(({ state }) => state !== 'concluded');
-    if (job) Object.assign(job, { state: 'concluded', error: 'Input/output error' });
+  /** The other mirrors and the migration go on, and can complete. */
+  failMirror(random: Random): void {
+    const job = this.#pickOpenJob(random);
+    if (job) Object.assign(job, FAILED_JOB);
+  }
+
+  #pickOpenJob(random: Random): MirrorJob | undefined {
+    return random.pick(this.qemu?.jobs.filter(({ state }) => state !== 'concluded') ?? []);
   }
 
   /** qemu resumes the guest by itself. */
@@ -142,8 +147,8 @@ export class SourcePod {
 
   #advanceMirror({ isFinishing, isLimited, peerKey }: Qemu, job: MirrorJob): void {
     if (this.isGuestRunning && (this.load === 'flooding' || (this.load === 'busy' && !isLimited))) return;
-    if (this.#target.receiveWrites(this.writes, peerKey)) job.state = isFinishing ? 'concluded' : 'ready';
-    else this.failMirror();
+    if (this.#target.receiveWrites(job.drive, this.writes, peerKey)) job.state = isFinishing ? 'concluded' : 'ready';
+    else Object.assign(job, FAILED_JOB);
   }
 
   #perform(action: SourceAction, attempt: SourceAttempt, nowMs: number): SourceAttempt {
@@ -151,7 +156,8 @@ export class SourcePod {
       this.qemu ??= { id: HELPER_ID, runState: 'prelaunch', jobs: [], migration: {} };
       return { ...attempt, processId: this.qemu.id };
     }
-    if (action === 'offer') return enter({ ...attempt, details: 'offer', drives: ['root'] }, 'offered', nowMs);
+    if (action === 'offer')
+      return enter({ ...attempt, details: 'offer', drives: this.#target.drives }, 'offered', nowMs);
     if (action === 'yield' || action === 'takeBack') this.disk = action === 'yield' ? 'yielded' : 'present';
     if (action === 'callTarget') this.#answer ??= this.#target.call(attempt.peerKey);
     if (action === 'endProcess') this.qemu = undefined;
@@ -163,7 +169,8 @@ export class SourcePod {
   #command(qemu: Qemu, action: SourceAction, attempt: SourceAttempt, nowMs: number): SourceAttempt {
     if (action === 'startMirrors') {
       qemu.peerKey = attempt.peerKey;
-      qemu.jobs[0] ??= { drive: 'root', state: 'copying', doneBytes: 0, remainingBytes: 0 };
+      for (const [index, drive] of this.#target.drives.entries())
+        qemu.jobs[index] ??= { drive, state: 'copying', doneBytes: 0, remainingBytes: 0 };
       return enter(attempt, 'mirroring', nowMs);
     }
     if (action === 'setPace') {

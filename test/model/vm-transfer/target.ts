@@ -1,6 +1,7 @@
 /** The target's pod in the model of a migration: the real state machine, with a model of qemu and of the actions. */
 
 import { readTargetRecord, type TargetRecord } from '../../../apps/vm-agent/transfer/disk-record.ts';
+import type { Drive } from '../../../apps/vm-agent/transfer/drives.ts';
 import {
   abandoned,
   decideTarget,
@@ -14,13 +15,12 @@ import type { Answer } from '../../../apps/vm-agent/transfer/types.ts';
 import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
 
 /** The parts of the target's state, which can be lost apart. `pod` is its memory and its qemu. */
-export const TARGET_PARTS = ['pod', 'disk', 'marker', 'status'] as const;
+export const TARGET_PARTS = ['pod', 'disk', 'dataFile', 'marker', 'status'] as const;
 export type TargetPart = (typeof TARGET_PARTS)[number];
 
 export class TargetPod {
   disk?: 'incoming' | 'refused' | 'root';
-  /** The number of writes on the disk. */
-  writes = -1;
+  readonly drives: Drive[];
   qemu?: 'queued' | 'waiting' | 'arrived' | 'running';
   /** In the pod's annotation, which outlasts the storage. */
   report?: TransferReport;
@@ -34,10 +34,28 @@ export class TargetPod {
   /** The report that is stored with the disk. */
   #stored?: TransferReport;
   #keys = 0;
+  /** The number of writes in each file that exists. */
+  #files = new Map<Drive, number>();
+
+  constructor(drives: Drive[]) {
+    this.drives = drives;
+  }
+
+  /** The number of writes that all disks have. */
+  get writes(): number {
+    return Math.min(...this.drives.map((drive) => this.#files.get(drive) ?? -1));
+  }
+
+  /** The guest writes to every disk. Returns the new `writes`. */
+  write(): number {
+    for (const [drive, writes] of this.#files) this.#files.set(drive, writes + 1);
+    return this.writes;
+  }
 
   get record(): TargetRecord {
-    const names = [`root.id.${this.disk}`, ...(this.#hasMarker ? ['transfer.id.target'] : [])];
-    return readTargetRecord('id', names, () => this.disk === 'root');
+    const names = [`root.id.${this.disk}`, ...(this.#hasMarker ? ['transfer.id.target'] : []), ...this.#files.keys()];
+    const listed = this.#hasMarker ? this.drives.slice(1) : [];
+    return readTargetRecord('id', names, listed, () => this.disk === 'root');
   }
 
   losePod(): void {
@@ -48,14 +66,17 @@ export class TargetPod {
 
   lose(parts: readonly TargetPart[]): void {
     if (parts.includes('pod')) this.losePod();
-    if (parts.includes('disk')) Object.assign(this, { disk: undefined, writes: -1 });
+    if (parts.includes('disk')) this.disk = undefined;
+    if (parts.includes('disk')) this.#files.delete('root');
+    if (parts.includes('dataFile') && this.drives[1]) this.#files.delete(this.drives[1]);
     if (parts.includes('marker')) this.#hasMarker = false;
     if (parts.includes('status')) this.#stored = undefined;
   }
 
-  receiveWrites(writes: number, key: string | undefined): boolean {
+  /** qemu also takes them for a file that has lost its name. */
+  receiveWrites(drive: Drive, writes: number, key: string | undefined): boolean {
     const isReceived = this.qemu === 'waiting' && this.#has(key);
-    if (isReceived) this.writes = writes;
+    if (isReceived && this.#files.has(drive)) this.#files.set(drive, writes);
     return isReceived;
   }
 
@@ -118,7 +139,8 @@ export class TargetPod {
   #perform(action: TargetAction, attempt: TargetAttempt): TargetAttempt {
     switch (action) {
       case 'prepare':
-        Object.assign(this, { disk: 'incoming', qemu: 'queued', writes: -1 });
+        Object.assign(this, { disk: 'incoming', qemu: 'queued' });
+        this.#files = new Map(this.drives.map((drive) => [drive, -1]));
         this.#hasMarker = true;
         return { ...attempt, stage: 'launched', processId: 1, peerKey: 'key' };
       case 'start':

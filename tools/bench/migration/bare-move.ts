@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Drive } from '../../../apps/vm-agent/transfer/details.ts';
+import type { Drive } from '../../../apps/vm-agent/transfer/drives.ts';
 import { PSK_FILE } from '../../../apps/vm-agent/transfer/keys.ts';
 import {
   connectDrives,
@@ -150,7 +150,7 @@ async function mirror({ diskGiB }: Baseline, source: BareProcess, drives: Drive[
 async function finish(source: BareProcess, drives: Drive[]): Promise<void> {
   await finishMirrors(source.qmp, (await querySource(source.qmp)).jobs);
   await untilMirrors(source, 'concluded');
-  await removeMirrors(source.qmp, drives);
+  await removeMirrors(source.qmp);
 }
 
 const untilMirrors = ({ qmp, until }: BareProcess, state: string): Promise<void> =>

@@ -23,13 +23,15 @@ interface WriterOptions {
   intervalMs?: number;
   /** How long a silent connection is kept while the guest keeps its address. A new one costs an emulated guest much CPU time. */
   patienceMs?: number;
+  /** The name of a virtio data disk that gets each record too. Its content is overwritten. */
+  dataDisk?: string;
 }
 
 type FindEndpoint = () => GuestEndpoint | Promise<GuestEndpoint>;
 
 export interface WriteCheck {
   acknowledged: number;
-  /** The acknowledged records that are not on the disk. */
+  /** The acknowledged records that are not on the root disk, and after the name of the data disk, those that it lacks. */
   lost: string[];
 }
 
@@ -37,13 +39,16 @@ export class GuestWriter {
   readonly #findEndpoint: FindEndpoint;
   readonly #intervalMs: number;
   readonly #patienceMs: number;
+  readonly #dataDisk?: string;
+  readonly #startedAtMs = performance.now();
   readonly #id = randomBytes(4).toString('hex');
   readonly #records: string[] = [];
   readonly #stopped = new AbortController();
   readonly #ended: Promise<void>;
   #lastProblem = 'no error';
 
-  private constructor(findEndpoint: FindEndpoint, { intervalMs = 100, patienceMs = 0 }: WriterOptions) {
+  private constructor(findEndpoint: FindEndpoint, { intervalMs = 100, patienceMs = 0, dataDisk }: WriterOptions) {
+    this.#dataDisk = dataDisk;
     this.#findEndpoint = findEndpoint;
     this.#intervalMs = intervalMs;
     this.#patienceMs = patienceMs;
@@ -82,12 +87,24 @@ export class GuestWriter {
    */
   async verify(findEndpoint = this.#findEndpoint, count = this.acknowledged): Promise<WriteCheck> {
     const records = this.#records.slice(0, count);
-    const script = `
-      echo 3 >/proc/sys/vm/drop_caches
-      for file in /data/writes/${this.#id}-*; do dd if=$file iflag=direct bs=1M 2>/dev/null; done | tr -s ' \\0' ' '`;
-    const output = await runInGuest(await findEndpoint(), script);
-    const found = new Set(output.split('\n').map((line) => line.trim()));
-    return { acknowledged: records.length, lost: records.filter((record) => !found.has(record)) };
+    const findLost = async (read: string): Promise<string[]> => {
+      const script = `echo 3 >/proc/sys/vm/drop_caches; ${read} 2>/dev/null | tr -s ' \\0' ' '`;
+      const output = await runInGuest(await findEndpoint(), script);
+      const found = new Set(output.split('\n').map((line) => line.trim()));
+      return records.filter((record) => !found.has(record));
+    };
+    const lost = await findLost(`for file in /data/writes/${this.#id}-*; do dd if=$file iflag=direct bs=1M; done`);
+    if (this.#dataDisk !== undefined) {
+      const device = `/dev/$(grep -lx ${this.#dataDisk} /sys/block/*/serial | cut -d/ -f4)`;
+      const lacking = await findLost(`dd if=${device} iflag=direct bs=1M count=${Math.ceil(this.#freeBlock / 256)}`);
+      lost.push(...lacking.map((record) => `${this.#dataDisk}: ${record}`));
+    }
+    return { acknowledged: records.length, lost };
+  }
+
+  /** Of the data disk. The loop of a lost connection goes on writing, but at most one block in each interval. */
+  get #freeBlock(): number {
+    return Math.ceil((performance.now() - this.#startedAtMs) / Math.max(1, this.#intervalMs));
   }
 
   /** `verify` still works afterwards. */
@@ -113,7 +130,8 @@ export class GuestWriter {
   }
 
   async #write(endpoint: GuestEndpoint, file: string): Promise<void> {
-    const [command = '', ...args] = curlCommand(endpoint, `write?${file},${this.#intervalMs * 1000}`, ['--no-buffer']);
+    const query = [file, this.#intervalMs * 1000, ...(this.#dataDisk ? [this.#dataDisk, this.#freeBlock] : [])];
+    const [command = '', ...args] = curlCommand(endpoint, `write?${query.join(',')}`, ['--no-buffer']);
     // The command that enters a network forks and passes no signal on, so its whole process group is killed.
     const client = spawn(command, args, { detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
     const disconnect = (): void => {

@@ -4,6 +4,7 @@
  * The guest gets a share of what the copy achieves, so the backlog shrinks on any link. Unlike qemu's `write-blocking`,
  * a limit never makes the guest wait for a target that hangs.
  */
+import { sumDisks } from './progress.ts';
 import type { Pace, SourceAttempt, SourceQemu } from './types.ts';
 
 /** The copy's progress comes in steps of 1 MiB, which a slow link needs a while to even out. */
@@ -94,7 +95,7 @@ export class Pacer {
   }
 
   #measure({ jobs, migration }: SourceQemu, nowMs: number, mayBeShort: boolean): Measurement | undefined {
-    const { doneBytes = 0, remainingBytes = 0 } = jobs.find(({ drive }) => drive === 'root') ?? {};
+    const { doneBytes = 0, remainingBytes = 0 } = sumDisks(jobs) ?? {};
     const memoryPasses = migration.passes;
     const next = { startMs: nowMs, doneBytes, remainingBytes, memoryPasses, leastRemainingBytes: remainingBytes };
     const period = this.#period;

@@ -1,16 +1,22 @@
 /** The source's actions before it copies. */
+
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { basename, join } from 'node:path';
 import { AgentError } from '../../../agent-common/failure.ts';
 import { carryMedium } from '../../cdrom/boot-medium.ts';
 import { queryMedium } from '../../cdrom/drive.ts';
+import { checkDisk } from '../../disk/check.ts';
+import { diskField } from '../../disk/data-disks.ts';
+import { dataFile, listDataFiles } from '../../disk/data-files.ts';
 import { inspectImage } from '../../disk/inspect.ts';
 import { findRootDisk } from '../../disk/root-disk.ts';
+import { isBesideRoot } from '../../qemu/data-disks.ts';
 import { VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { findLiveBlocker } from '../../qemu/live-blocker.ts';
 import { QmpRefusal } from '../../qemu/qmp.ts';
-import { DRIVES, drivesOf, type Offer, parseEndpoint } from '../details.ts';
+import { drivesOf, type Offer, parseEndpoint } from '../details.ts';
+import { type Drive, FIXED_DRIVES, openDataDrives, queryNodes } from '../drives.ts';
 import { queryCpuFeatures, queryCpuFlags, readHardware } from '../hardware.ts';
 import { HELPER_ID, helperArguments, ignoreRefusal } from '../helper.ts';
 import { isSigned, publicKeyOf, writeTlsCredentials } from '../keys.ts';
@@ -18,7 +24,7 @@ import { isNbdServerAlive } from '../peer-call.ts';
 import type { Context } from '../types.ts';
 import { enter } from './decide.ts';
 import { unreachable } from './failures.ts';
-import { connectDrives, queryNodes, startMirrors, TLS_ID } from './qemu.ts';
+import { connectDrives, startMirrors, TLS_ID } from './qemu.ts';
 import type { SourceAttempt } from './types.ts';
 
 const MAX_CARRIED_MESSAGE_LENGTH = 1000;
@@ -42,23 +48,46 @@ export async function chooseProcess(attempt: SourceAttempt, context: Context): P
   return { ...attempt, processId: HELPER_ID };
 }
 
+/** The directory decides, and not the definition, which lacks removed disks, and in a mover all of them. */
+async function openDataFiles({ processId }: SourceAttempt, { machine, directories }: Context): Promise<Drive[]> {
+  const { dataDisks = [] } = processId === HELPER_ID ? {} : readHardware(machine.launcher.readArguments(processId!));
+  const attached = dataDisks.filter(isBesideRoot).map(({ name }) => name);
+  const idle = (await listDataFiles(directories.state)).filter((name) => !attached.includes(name));
+  for (const name of idle) await checkDisk(dataFile(directories.state, name), diskField(name), true);
+  const drives = [...attached.map((name): Drive => `data-${name}`), ...idle.map((name): Drive => `idle-${name}`)];
+  await openDataDrives(machine.qmp, drives, directories.state, true);
+  return drives;
+}
+
 export async function makeOffer(attempt: SourceAttempt, context: Context): Promise<SourceAttempt> {
+  // A backup in a claim has only the root disk.
+  const dataDrives = attempt.mode === 'Copy' ? [] : await openDataFiles(attempt, context);
   const nodes = await queryNodes(context.machine.qmp);
   const isLive = attempt.mode === 'Live';
   // Each boot writes its own config drive, so only a guest that keeps running needs the old one.
-  const drives: string[] = DRIVES.filter((drive) => drive !== 'config' || isLive);
+  const drives: string[] = FIXED_DRIVES.filter((drive) => drive !== 'config' || isLive);
   const copied = nodes.filter((node) => drives.includes(node['node-name']));
   const root = copied.find((node) => node['node-name'] === 'root');
+  const disks = (['root', ...dataDrives] as const).map((drive) => {
+    const { image } = nodes.find((node) => node['node-name'] === drive)!;
+    // Snapshots in a qcow2 file are not copied.
+    return {
+      drive,
+      bytes: image['virtual-size'],
+      allocated: Math.min(image['actual-size'] ?? 0, image['virtual-size']),
+    };
+  });
   const offer: Offer = {
     publicKey: publicKeyOf(attempt.privateKey),
     format: root?.drv === 'qcow2' ? 'qcow2' : 'raw',
     bytes: { root: 0, ...Object.fromEntries(copied.map((node) => [node['node-name'], node.image['virtual-size']])) },
-    // Snapshots in a qcow2 file are not copied.
-    allocatedBytes: Math.min(root?.image['actual-size'] ?? 0, root?.image['virtual-size'] ?? 0),
+    dataDrives: dataDrives.length > 0 ? disks.slice(1).map(({ drive, bytes }) => ({ drive, bytes })) : undefined,
+    allocatedBytes: disks.reduce((sum, { allocated }) => sum + allocated, 0),
     move: attempt.mode === 'Copy' ? undefined : describeMigration(context),
     live: isLive ? await describeGuest(attempt.processId!, context) : undefined,
   };
-  const offered = { ...attempt, details: JSON.stringify(offer), drives: drivesOf(offer), diskBytes: offer.bytes.root };
+  const diskBytes = disks.reduce((sum, { bytes }) => sum + bytes, 0);
+  const offered = { ...attempt, details: JSON.stringify(offer), drives: drivesOf(offer), diskBytes };
   return enter(offered, 'offered', Date.now());
 }
 

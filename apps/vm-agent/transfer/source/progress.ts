@@ -1,6 +1,7 @@
 /** The source's progress, thinned out because each change costs API writes and workflow events. */
 import type { TransferReport } from '../../../../core/compute-node/transfer.ts';
-import type { SourceAttempt, SourceQemu } from './types.ts';
+import { isDisk } from '../drives.ts';
+import type { MirrorJob, SourceAttempt, SourceQemu } from './types.ts';
 
 export type TransferProgress = NonNullable<TransferReport['progress']>;
 
@@ -8,15 +9,23 @@ const MIN_INTERVAL_MS = 2000;
 const MAX_INTERVAL_MS = 30_000;
 const MIN_STEP = 0.02;
 
+/** Of all disks together. A job leaves out the holes, so this is undefined until each has found them. */
+export function sumDisks(jobs: readonly MirrorJob[]): Pick<MirrorJob, 'doneBytes' | 'remainingBytes'> | undefined {
+  const disks = jobs.filter(({ drive }) => isDisk(drive));
+  if (disks.some((job) => job.state === 'copying' && job.doneBytes + job.remainingBytes === 0)) return undefined;
+  return {
+    doneBytes: disks.reduce((sum, job) => sum + job.doneBytes, 0),
+    remainingBytes: disks.reduce((sum, job) => sum + job.remainingBytes, 0),
+  };
+}
+
 export function measureProgress(attempt: SourceAttempt, qemu: SourceQemu | undefined): TransferProgress | undefined {
   const { diskBytes: size = 0, stage } = attempt;
-  const job = qemu?.jobs.find(({ drive }) => drive === 'root');
-  if (!job) return undefined;
-  // A job leaves out the holes, and has no total until it has found them.
-  const work = job.doneBytes + job.remainingBytes;
-  const diskTotalBytes = Math.max(size, work);
-  const diskBytes = work === 0 && job.state === 'copying' ? 0 : diskTotalBytes - job.remainingBytes;
-  const memoryRemainingBytes = stage === 'migrating' ? qemu?.migration.remainingBytes : undefined;
+  if (!qemu?.jobs.some(({ drive }) => isDisk(drive))) return undefined;
+  const { doneBytes = 0, remainingBytes = size } = sumDisks(qemu.jobs) ?? {};
+  const diskTotalBytes = Math.max(size, doneBytes + remainingBytes);
+  const diskBytes = diskTotalBytes - remainingBytes;
+  const memoryRemainingBytes = stage === 'migrating' ? qemu.migration.remainingBytes : undefined;
   return { diskBytes, diskTotalBytes, memoryRemainingBytes, slowdown: describeSlowdown(attempt, qemu) };
 }
 

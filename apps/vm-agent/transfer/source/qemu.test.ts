@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { SATA_ROOT_ID } from '../../qemu/disk-devices.ts';
 import { type QmpClient, QmpRefusal, QmpSilence } from '../../qemu/qmp.ts';
+import type { Drive } from '../drives.ts';
 import { continueMigration, limitWrites, pieceBytes, querySource, startMirrors } from './qemu.ts';
 
 const failingToContinue = (error: Error): QmpClient =>
@@ -10,10 +11,8 @@ const failingToContinue = (error: Error): QmpClient =>
 
 test('continuing a migration that has already continued is no failure', async () => {
   const refusal = new QmpRefusal('Migration not in expected state: device');
-  await expect(continueMigration(failingToContinue(refusal), ['root'])).resolves.toBeUndefined();
-  await expect(continueMigration(failingToContinue(new QmpSilence('timed out')), ['root'])).rejects.toThrow(
-    'timed out',
-  );
+  await expect(continueMigration(failingToContinue(refusal))).resolves.toBeUndefined();
+  await expect(continueMigration(failingToContinue(new QmpSilence('timed out')))).rejects.toThrow('timed out');
 });
 
 test('a mirror pauses at an error of its target, because one that ends by itself can block every later mirror', async () => {
@@ -36,8 +35,22 @@ test("the lowest limit on writes lets a SATA disk empty its queue within Linux's
   const execute = vi.fn(async (_command: string, _args?: object) => [
     { qdev: SATA_ROOT_ID, inserted: { 'node-name': 'root' } },
   ]);
-  await limitWrites({ execute } as unknown as QmpClient, { bytesPerSecond: 1, diskBytes: 2 ** 30 });
+  await limitWrites({ execute } as unknown as QmpClient, { bytesPerSecond: 1, diskBytes: 2 ** 30, drives: ['root'] });
   const limit = execute.mock.lastCall![1] as Record<string, number>;
   expect(limit).not.toHaveProperty('iops_size');
   expect(Math.max(32 / limit.iops_wr!, (40 * 2 ** 20) / limit.bps_wr!)).toBeLessThan(30);
+});
+
+test('the copied disks share one limit on writes, and a disk in a claim has none', async () => {
+  const devices = ['root', 'config', 'data-file', 'data-claim'].map((node) => ({
+    qdev: node,
+    inserted: { 'node-name': node },
+  }));
+  const execute = vi.fn(async (_command: string, _args?: object) => devices);
+  const drives: Drive[] = ['root', 'config', 'data-file', 'idle-claim'];
+  await limitWrites({ execute } as unknown as QmpClient, { bytesPerSecond: 2 ** 20, diskBytes: 2 ** 30, drives });
+  expect(execute.mock.calls.slice(1).map(([, limit]) => limit)).toMatchObject([
+    { id: 'root', group: 'transfer', iops_wr: 256 },
+    { id: 'data-file', group: 'transfer', iops_wr: 256 },
+  ]);
 });

@@ -2,14 +2,15 @@
 import { SATA_ROOT_ID } from '../../qemu/disk-devices.ts';
 import type { BlockDevice, QmpClient } from '../../qemu/qmp.ts';
 import { diskNodeOf } from '../../qemu/snapshot-nodes.ts';
-import { DRIVES, type Drive } from '../details.ts';
+import { type Drive, dataDiskOfDrive, isDisk, queryNodes } from '../drives.ts';
 import { ignoreRefusal, tcpUri } from '../helper.ts';
 import { DOWNTIME_MS, MAX_CPU_THROTTLE_PERCENT } from './pace.ts';
 import type { MirrorJob, SourceQemu } from './types.ts';
 
 export const TLS_ID = 'outgoing-tls';
-/** Of a drive's job, and of the block node that it writes to. */
-const outgoing = (drive: Drive): string => `outgoing-${drive}`;
+/** Of a drive's job, and of the block node that it writes to. The name of a node has at most 31 characters. */
+const outgoing = (drive: Drive): string => `${dataDiskOfDrive(drive) ? 'out' : 'outgoing'}-${drive}`;
+const driveOf = (name: string): Drive | undefined => /^out(?:going)?-(.+)$/.exec(name)?.[1] as Drive | undefined;
 /** qemu's main loop waits while it connects, and with it the guest's I/O. */
 const CONNECT_SECONDS = 3;
 
@@ -26,6 +27,8 @@ const MIGRATION_PARAMETERS = {
 /** A mirror sends a whole piece for each write, and has two bitmaps of the pieces in the pod's memory. */
 const PIECE_BYTES = { least: 4096, most: 65_536 };
 const MAX_PIECES = 2 ** 26;
+/** What the mirrors of the disks have on its way, in the memory of both pods. This is qemu's default for each. */
+const BUFFER_MIB = 16;
 /** The limit must not starve a guest whose disk has large pieces. */
 const MIN_PIECES_PER_SECOND = 16;
 
@@ -63,9 +66,9 @@ const IO_ERRORS: Record<string, string> = {
 
 async function queryJobs(qmp: QmpClient): Promise<MirrorJob[]> {
   const jobs = await qmp.execute<Job[]>('query-block-jobs');
-  return DRIVES.flatMap((drive) => {
-    const job = jobs.find(({ device }) => device === outgoing(drive));
-    if (!job) return [];
+  return jobs.flatMap((job) => {
+    const drive = driveOf(job.device);
+    if (!drive) return [];
     const doneBytes = job.offset;
     const remainingBytes = job.len - doneBytes;
     const error = job.error ?? IO_ERRORS[job['io-status']];
@@ -82,15 +85,6 @@ export async function querySource(qmp: QmpClient): Promise<SourceQemu> {
   const memory = { doneBytes: ram?.transferred, remainingBytes: ram?.remaining, passes: ram?.['dirty-sync-count'] };
   return { runState, jobs, migration: { status, error, cpuThrottlePercent, ...memory } };
 }
-
-interface BlockNode {
-  'node-name': string;
-  drv: string;
-  image: { 'virtual-size': number; 'actual-size'?: number };
-}
-
-export const queryNodes = (qmp: QmpClient): Promise<BlockNode[]> =>
-  qmp.execute('query-named-block-nodes', { flat: true });
 
 /** This precedes the mirrors, whose data would slow the handshakes down. */
 export async function connectDrives(qmp: QmpClient, drives: Drive[], host: string, port: number): Promise<void> {
@@ -114,6 +108,7 @@ export async function connectDrives(qmp: QmpClient, drives: Drive[], host: strin
 export async function startMirrors(qmp: QmpClient, drives: Drive[], diskBytes: number): Promise<void> {
   const jobs = await queryJobs(qmp);
   const options = { sync: 'top', 'copy-mode': 'background', 'on-target-error': 'stop', 'auto-dismiss': false };
+  const bufferMiB = Math.ceil(BUFFER_MIB / drives.filter(isDisk).length);
   for (const drive of drives) {
     if (jobs.some((job) => job.drive === drive)) continue;
     await qmp.execute('blockdev-mirror', {
@@ -122,6 +117,7 @@ export async function startMirrors(qmp: QmpClient, drives: Drive[], diskBytes: n
       device: drive,
       target: outgoing(drive),
       granularity: pieceBytes(diskBytes),
+      'buf-size': bufferMiB * 2 ** 20,
     });
   }
 }
@@ -134,24 +130,28 @@ export async function startMigration(qmp: QmpClient, host: string, port: number)
 }
 
 /**
- * Limits the writes to the root disk, or lifts the limit. It counts pieces, because a small write costs the copy a whole
+ * Limits the writes to the copied disks together, or lifts the limit. It counts pieces, because a small write costs the copy a whole
  * one. Lifting it waits for the mirrors' writes that are on their way.
  */
 export async function limitWrites(
   qmp: QmpClient,
-  limit?: { bytesPerSecond: number; diskBytes: number },
+  limit?: { bytesPerSecond: number; diskBytes: number; drives: readonly Drive[] },
 ): Promise<void> {
   const devices = await qmp.execute<BlockDevice[]>('query-block');
-  const id = devices.find(({ inserted }) => diskNodeOf(inserted?.['node-name']) === 'root')?.qdev;
+  const ids = devices.flatMap(({ inserted, qdev }) => {
+    const node = diskNodeOf(inserted?.['node-name']) as Drive;
+    return isDisk(node) && (limit?.drives.includes(node) ?? true) ? [qdev] : [];
+  });
   const none = { bps: 0, bps_rd: 0, bps_wr: 0, iops: 0, iops_rd: 0, iops_wr: 0 };
   const size = pieceBytes(limit?.diskBytes ?? 0);
   const pieces = limit && Math.max(MIN_PIECES_PER_SECOND, Math.round(limit.bytesPerSecond / size));
   // On SATA, a large write counts as one piece, and has a limit in bytes.
-  const ofLargeWrites =
-    id === SATA_ROOT_ID
-      ? { bps_wr: Math.max(MIN_SATA_BYTES_PER_SECOND, limit?.bytesPerSecond ?? 0) }
-      : { iops_size: size };
-  await qmp.execute('block_set_io_throttle', { id, ...none, ...(pieces && { iops_wr: pieces, ...ofLargeWrites }) });
+  const ofLargeWrites = ids.includes(SATA_ROOT_ID)
+    ? { bps_wr: Math.max(MIN_SATA_BYTES_PER_SECOND, limit?.bytesPerSecond ?? 0) }
+    : { iops_size: size };
+  // The disks of a group share its limit, and take turns.
+  const limits = pieces && { group: 'transfer', iops_wr: pieces, ...ofLargeWrites };
+  for (const id of ids) await qmp.execute('block_set_io_throttle', { id, ...none, ...limits });
 }
 
 /** For a guest whose CPUs qemu throttles. It may get too little time to answer its watchdog, whose clock keeps running. */
@@ -167,19 +167,20 @@ export async function finishMirrors(qmp: QmpClient, jobs: MirrorJob[]): Promise<
 }
 
 /** Returns whether the jobs are gone. */
-export async function removeMirrors(qmp: QmpClient, drives: readonly Drive[]): Promise<boolean> {
+export async function removeMirrors(qmp: QmpClient): Promise<boolean> {
   const jobs = await queryJobs(qmp);
   for (const { drive, state } of jobs)
     await qmp
       .execute(state === 'concluded' ? 'job-dismiss' : 'job-cancel', { id: outgoing(drive) })
       .catch(ignoreRefusal);
   if (jobs.some(({ state }) => state !== 'concluded')) return false;
-  for (const drive of drives) await qmp.execute('blockdev-del', { 'node-name': outgoing(drive) }).catch(ignoreRefusal);
+  for (const { 'node-name': node } of await queryNodes(qmp))
+    if (driveOf(node)) await qmp.execute('blockdev-del', { 'node-name': node }).catch(ignoreRefusal);
   return true;
 }
 
-export async function continueMigration(qmp: QmpClient, drives: readonly Drive[]): Promise<void> {
-  await removeMirrors(qmp, drives);
+export async function continueMigration(qmp: QmpClient): Promise<void> {
+  await removeMirrors(qmp);
   // qemu changes its status some time after it has accepted this command, so an observation can ask for it again.
   await qmp.execute('migrate-continue', { state: 'pre-switchover' }).catch(ignoreRefusal);
 }

@@ -1,5 +1,5 @@
 /** Ends an attempt in the source's qemu. Both functions return whether they are done, and are called until they are. */
-import { DRIVES } from '../details.ts';
+import { closeIdleDrives } from '../drives.ts';
 import { cutConnections, HELPER_ID, ignoreRefusal, killProcess } from '../helper.ts';
 import type { Context } from '../types.ts';
 import { isGuestDown } from './decide.ts';
@@ -31,7 +31,8 @@ export async function release({ machine, power, savePower }: Context): Promise<b
   // An agent may have set a limit and died before it recorded that. qemu ends the CPUs' throttle with the migration.
   await limitWrites(qmp);
   await qmp.execute('set-action', { watchdog: 'reset' });
-  if (!(await removeMirrors(qmp, DRIVES))) return false;
+  if (!(await removeMirrors(qmp))) return false;
+  await closeIdleDrives(qmp);
   await qmp.execute('object-del', { id: TLS_ID }).catch(ignoreRefusal);
   return true;
 }

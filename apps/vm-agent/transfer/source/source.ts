@@ -43,8 +43,9 @@ function observeGuest(power: PowerState, request: PowerRequest | undefined): Sou
 
 async function setPace(attempt: SourceAttempt, pace: Pace, qmp: QmpClient): Promise<SourceAttempt> {
   const { writeBytesPerSecond: bytesPerSecond, downtimeMs } = pace;
+  const { diskBytes = 0, drives = [] } = attempt;
   if (bytesPerSecond !== attempt.pace?.writeBytesPerSecond)
-    await limitWrites(qmp, bytesPerSecond ? { bytesPerSecond, diskBytes: attempt.diskBytes! } : undefined);
+    await limitWrites(qmp, bytesPerSecond ? { bytesPerSecond, diskBytes, drives } : undefined);
   if (downtimeMs !== undefined) {
     await ignoreWatchdog(qmp);
     await allowDowntime(qmp, downtimeMs);
@@ -136,7 +137,7 @@ export class Source {
     if (action === 'pressPowerButton') await this.#pressPowerButton(attempt, context);
     if (action === 'cutPower') await qmp.execute('stop');
     if (action === 'finishMirrors') await finishMirrors(qmp, this.#qemu?.jobs ?? []);
-    if (action === 'continueMigration') await continueMigration(qmp, attempt.drives!);
+    if (action === 'continueMigration') await continueMigration(qmp);
     if (action === 'yield') await this.#record.yield(attempt.id);
     if (action === 'callTarget') this.#call(attempt, context);
     if (action === 'takeBack') await this.#record.takeBack();

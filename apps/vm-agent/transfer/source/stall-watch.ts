@@ -1,6 +1,8 @@
 /** Notices a copy that makes no progress, or that the guest outwrites. */
+
 import type { Cause } from '../../../agent-common/failure.ts';
 import { HELPER_ID } from '../helper.ts';
+import { sumDisks } from './progress.ts';
 import type { MirrorJob, SourceAttempt, SourceQemu } from './types.ts';
 
 const STALL_MS = 30_000;
@@ -78,8 +80,7 @@ export class StallWatch {
   }
 
   #recordBacklog(jobs: MirrorJob[], nowMs: number): void {
-    // The other drives are small. The root disk has no backlog until qemu has measured it.
-    const { doneBytes = 0, remainingBytes = 0 } = jobs.find(({ drive }) => drive === 'root') ?? {};
+    const { doneBytes = 0, remainingBytes = 0 } = sumDisks(jobs) ?? {};
     const window = this.#window;
     if (doneBytes === 0 || (window && nowMs - window.atMs <= CONVERGE_MS)) return;
     if (window && window.remainingBytes - remainingBytes < (doneBytes - window.doneBytes) * MIN_SHRINKAGE)

@@ -4,8 +4,9 @@ import type { TransferRequest } from '../../../../core/compute-node/transfer.ts'
 import type { Cause } from '../../../agent-common/failure.ts';
 import type { PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
-import type { Drive, Endpoint } from '../details.ts';
+import type { Endpoint } from '../details.ts';
 import type { SourceRecord } from '../disk-record.ts';
+import type { Drive } from '../drives.ts';
 import type { Answer, TransferAttempt } from '../types.ts';
 
 export type SourceStage =
@@ -31,7 +32,7 @@ export type SourceStage =
 
 /** How far the guest is slowed down. Empty if it is not. */
 export interface Pace {
-  /** Of the root disk. */
+  /** Of all copied disks together. */
   writeBytesPerSecond?: number;
   /** How long qemu may pause the guest for the last of its memory, if that is longer than usual. */
   downtimeMs?: number;
@@ -43,6 +44,7 @@ export interface SourceAttempt extends TransferAttempt {
   /** When the stage began. */
   sinceMs: number;
   drives?: Drive[];
+  /** Of all disks together. */
   diskBytes?: number;
   target?: Endpoint & { address: string };
   /** What qemu was last told. */

@@ -1,18 +1,20 @@
-/** Finds the guest's data disks on the target. The source's guest is using them, so nothing here creates or changes one. */
+/** Finds the guest's data disks on the target. The source's guest is using those in claims, so nothing here changes one. */
 import { basename } from 'node:path';
+import { storageOf } from '../../../../core/compute-node/disks/data-disk-kinds.ts';
 import { dataDiskPath } from '../../../../core/compute-node/pod/layout.ts';
 import type { DataDisk } from '../../../../core/compute-node/protocol.ts';
 import { AgentError } from '../../../agent-common/failure.ts';
 import { checkDisk } from '../../disk/check.ts';
-import { diskField, type PreparedDisk, preparedDevice } from '../../disk/data-disks.ts';
+import { diskField, type PreparedDisk, preparedDevice, preparedFile } from '../../disk/data-disks.ts';
+import { dataFile } from '../../disk/data-files.ts';
 import { findRootDisk, type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
-import type { GuestDataDisk } from '../../qemu/data-disks.ts';
+import { type GuestDataDisk, isBesideRoot } from '../../qemu/data-disks.ts';
 import { NO_DIRECT_IO } from '../../qemu/live-blocker.ts';
 
 export interface TargetDisks {
   /** Those of the target's pod. */
   mounted: readonly DataDisk[];
-  /** The claims with which the guest runs, in the order of its disks. */
+  /** The `storageOf` each disk with which the guest runs, in its order. */
   claims: readonly string[];
   /** Where the pod has the claims. */
   parent: string;
@@ -22,16 +24,19 @@ export interface TargetDisks {
 export async function findGuestDisks(
   guestDisks: readonly GuestDataDisk[],
   target: TargetDisks,
+  state: string,
 ): Promise<PreparedDisk[]> {
   const found: PreparedDisk[] = [];
   for (const [index, { name, file }] of guestDisks.entries()) {
-    const disk = target.mounted.find((each) => each.name === name && each.claimName === target.claims[index]);
+    const disk = target.mounted.find((each) => each.name === name && storageOf(each) === target.claims[index]);
     if (disk?.volumeMode !== (file === undefined ? 'Block' : 'Filesystem'))
       throw new AgentError(
         'MachineMismatch',
-        `${diskField(name)}: the target's pod lacks the claim that the guest uses. Move the VM with a restart`,
+        `${diskField(name)}: the target's pod lacks the disk that the guest uses. Move the VM with a restart`,
       );
-    found.push(file === undefined ? preparedDevice(name, target.parent) : await findForQemu(disk, target.parent, file));
+    if (file === undefined) found.push(preparedDevice(name, target.parent));
+    else if (isBesideRoot({ name, file })) found.push(preparedFile(name, dataFile(state, name)));
+    else found.push(await findForQemu(disk, target.parent, file));
   }
   return found;
 }
@@ -39,7 +44,7 @@ export async function findGuestDisks(
 /** For a migration with a reboot, which would otherwise shut down a guest that cannot boot here. @throws AgentError */
 export function requireGuestDisks({ mounted, claims, parent }: TargetDisks): void {
   for (const disk of mounted)
-    if (disk.volumeMode === 'Filesystem' && claims.includes(disk.claimName)) findFile(disk, parent);
+    if (disk.volumeMode === 'Filesystem' && claims.includes(disk.claimName ?? '')) findFile(disk, parent);
 }
 
 async function findForQemu(disk: DataDisk, parent: string, fileName: string): Promise<PreparedDisk> {

@@ -1,13 +1,13 @@
 /** Creates the target's files, and queues the qemu that receives into them. */
 import { rm, truncate, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { AgentError } from '../../../agent-common/failure.ts';
 import { cdromArguments } from '../../cdrom/drive.ts';
-import type { PreparedDisk } from '../../disk/data-disks.ts';
+import { createQcow2, type PreparedDisk } from '../../disk/data-disks.ts';
+import { dataFile } from '../../disk/data-files.ts';
 import { type RootDisk, supportsDirectIo } from '../../disk/root-disk.ts';
 import { guestAgentArguments } from '../../guest-agent/port.ts';
 import { networkArguments } from '../../network/card.ts';
-import { runProgram } from '../../network/run-program.ts';
 import { INITIAL_STATE } from '../../power/types.ts';
 import {
   configDrivePath,
@@ -22,6 +22,7 @@ import { uefiFirmware, VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { hostCpus } from '../../qemu/numa.ts';
 import { type Offer, parseOffer } from '../details.ts';
 import type { DiskRecord } from '../disk-record.ts';
+import { dataDiskOfDrive } from '../drives.ts';
 import { HELPER_ID, helperArguments } from '../helper.ts';
 import type { Context } from '../types.ts';
 import { keepsCd } from './cd.ts';
@@ -38,13 +39,21 @@ export async function prepare(attempt: TargetAttempt, record: DiskRecord, contex
   const claims = offer.move?.power.dataDisks ?? [];
   const targetDisks = { mounted: definition.dataDisks ?? [], claims, parent: directories.dataDisks };
   if (attempt.mode === 'Restart') requireGuestDisks(targetDisks);
-  const dataDisks = await findGuestDisks(live?.hardware.dataDisks ?? [], targetDisks);
-  await record.createIncoming(attempt.id);
+  const dataFiles = (offer.dataDrives ?? []).map(({ drive, bytes }) => ({
+    path: dataFile(directories.state, dataDiskOfDrive(drive)!).path,
+    bytes,
+  }));
+  await record.createIncoming(
+    attempt.id,
+    dataFiles.map(({ path }) => basename(path)),
+  );
   const shortage = findShortage(measureSpace(directories.state), offer.allocatedBytes);
   if (shortage) throw new AgentError(shortage.reason, shortage.message!);
   const disk = { path: record.incomingPath(attempt.id), format: offer.format };
   if (disk.format === 'raw') await truncate(disk.path, bytes.root);
-  else await runProgram('qemu-img', ['create', '-q', '-f', 'qcow2', disk.path, String(bytes.root)]);
+  else await createQcow2(disk.path, bytes.root);
+  for (const file of dataFiles) await createQcow2(file.path, file.bytes);
+  const dataDisks = await findGuestDisks(live?.hardware.dataDisks ?? [], targetDisks, directories.state);
   const variables = await replaceFile(join(directories.state, VARIABLES_FILE), bytes['uefi-variables']);
   await replaceFile(configDrivePath(directories.run), bytes.config);
   const processId = live ? power.lastBootId + 1 : HELPER_ID;
@@ -102,7 +111,7 @@ async function guestArguments(
   });
   return [
     devices,
-    // With `-incoming`, qemu neither locks nor writes them yet.
+    // With `-incoming`, qemu neither locks nor writes those in claims yet.
     dataDiskArguments(dataDisks, hardware.diskBus),
     hardware.hasCdromDrive ? cdromArguments({ path: keepsCd(live, context) ? machine.cdrom.path : undefined }) : [],
     machine.launcher.hasVnc() ? vncArguments(directories.run) : [],

@@ -6,6 +6,7 @@ import { AgentError, messageOf } from '../../../agent-common/failure.ts';
 import { configDrivePath } from '../../qemu/arguments.ts';
 import type { QmpClient } from '../../qemu/qmp.ts';
 import { drivesOf, type Endpoint, type Offer } from '../details.ts';
+import { closeIdleDrives, openDataDrives } from '../drives.ts';
 import { differingFeatures, differingFlags, queryCpuFeatures, queryCpuFlags } from '../hardware.ts';
 import { ignoreRefusal, tcpUri } from '../helper.ts';
 import { publicKeyOf, sign, writeTlsCredentials } from '../keys.ts';
@@ -45,6 +46,7 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
       'tls-creds': TLS_ID,
     }),
   );
+  await openDataDrives(qmp, drivesOf(offer), directories.state, false);
   for (const drive of drivesOf(offer)) {
     const config = { driver: 'file', filename: configDrivePath(directories.run), locking: 'off', discard: 'unmap' };
     if (drive === 'config')
@@ -113,5 +115,6 @@ export async function resumeGuest(qmp: QmpClient): Promise<void> {
   // qemu's own announcements began when the memory arrived, and may have ended before the commit.
   await qmp.execute('announce-self', { initial: 50, max: 550, rounds: 5, step: 100 });
   await qmp.execute('blockdev-del', { 'node-name': CONFIG_NODE }).catch(ignoreRefusal);
+  await closeIdleDrives(qmp);
   await qmp.execute('object-del', { id: TLS_ID }).catch(ignoreRefusal);
 }

@@ -7,7 +7,7 @@ spec:
   resources: { vcpus: 2, memoryMiB: 4096 }
   availabilityZone: zone-a
   root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast }
-  dataDisks: [{ name: logs, claimName: database-logs, excludeFromBackups: true }]
+  dataDisks: [{ name: logs, claimName: database-logs, excludeFromBackups: true }, { name: data, sizeGiB: 100 }]
   cdrom: { containerDisk: "registry.example/rescue:1", pullSecretName: registry-login, bootFirst: true }
   firmware: UEFI
   guestOS: Windows
@@ -74,6 +74,7 @@ status:
   crashCount: 0
   lastInterruption: { time: "2026-01-01T00:00:00Z", reason: PowerLost, message: The guest lost its power }
   rootSizeGiB: 20
+  dataDiskFiles: [{ name: data, sizeGiB: 100 }]
   firmware: UEFI
   configDriveSha256: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789
   power:
@@ -181,7 +182,7 @@ status:
     files: [{ name: root.qcow2, virtualBytes: 21474836480 }]
     lineage: [{ id: c4f1a2b3, since: "2025-12-01T00:00:00Z", until: "2026-01-01T00:00:00Z" }]
     userDataFor: c4f1a2b3
-    disks: &restored [{ dataDisk: data, volume: db-data, isKept: true }]
+    disks: &restored [{ dataDisk: data, volume: db-data, isBesideRoot: true, isKept: true }]
     task: { id: 5d13c4f1, disks: *restored }
     failure: { attempts: 1, at: "2026-01-01T00:00:00Z", reason: PodLost, message: The pod was deleted }
     completedAt: "2026-01-01T00:00:00Z"
@@ -206,6 +207,8 @@ status:
       placement: *placement
       replacedAt: "2026-01-01T00:00:00Z"
       replacedBy: c4f1a2b3
+      filesToCarry: [data]
+      dataDiskFiles: [{ name: data, sizeGiB: 100 }]
       isReleased: true
       restore: *restore
       rootSizeGiB: 20

@@ -79,6 +79,7 @@ status:
       uuid: 7b1e0c52-93d4-4a6f-8c21-5e0f3a9d1b47
       mac: "fa:16:3e:00:00:01"
       manifest: '{"labels":{},"spec":{}}'
+      dataDiskFiles: [data]
       skippedDataDisks: [cache]
       hasUserData: true
       clusterUid: east-uid
