@@ -153,11 +153,12 @@ export function checkRecovery(world: World, { data, returnsTo, promised }: Guest
 }
 
 /** For a refused undo. These are all the excuses that the documentation gives. */
-export function checkRefusedUndo({ world, api, machines }: Cluster, vm: ComputeNode, volume: Volume) {
+export function checkRefusedUndo({ world, api, machines, localClaims }: Cluster, vm: ComputeNode, volume: Volume) {
   const machine = machines.get(vm.status!.placement!.node)!;
   const isGone = !world.volumes.has(volume) || api.find(pods, erasePodRef(volume.name)) !== undefined;
   const isTaken = volume.takenBy !== undefined || volume.guest?.uid !== vm.metadata.uid;
-  const isOutOfReach = machine.isDead || machine.drain || (volume.node ?? machine.name) !== machine.name;
+  const node = volume.node ?? localClaims.get(volume.name) ?? machine.name;
+  const isOutOfReach = machine.isDead || machine.drain || node !== machine.name;
   if (!(isGone || isTaken || isOutOfReach || isTerminating(vm) || activeMigration(vm)))
     world.violate(`${vm.metadata.name} cannot have ${describe(volume)} back`);
 }
