@@ -15,7 +15,7 @@ import type { SshKeysReport, SshKeysRequest } from './guest-agent.ts';
 import type { SnapshotReport, SnapshotRequest } from './snapshot.ts';
 import type { TransferReport, TransferRequest } from './transfer.ts';
 
-export type { Cdrom, DiskBus, LivenessProbe, NetworkModel, VmImage };
+export type { Cdrom, DataDiskFile, DiskBus, LivenessProbe, NetworkModel, VmImage };
 export type PowerMode = 'Soft' | 'Hard';
 export type Firmware = 'BIOS' | 'UEFI';
 

@@ -1,8 +1,8 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
 
 import { OTHER_STORAGE } from '../../../core/compute-node/disks/claim-problems.ts';
-import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { listExpectedFiles, listInClaims } from '../../../core/compute-node/disks/data-disk-kinds.ts';
+import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';

@@ -2,8 +2,8 @@
 import { constants } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { DataDiskFile } from '../../../core/compute-node/protocol.ts';
 import { dataDiskFile } from '../../../core/restic/record.ts';
-import type { DataDiskFile } from '../../../crds/compute/disks.ts';
 import { GIB, type RootDisk } from './root-disk.ts';
 
 const DATA_FILE = /^data-([a-z0-9-]{1,20})\.qcow2$/;

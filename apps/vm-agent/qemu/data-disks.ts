@@ -24,10 +24,14 @@ const NODE_PREFIX = 'data-';
 /** A file in a claim never has this name. */
 export const isBesideRoot = ({ name, file }: GuestDataDisk): boolean => file === dataDiskFile(name);
 
+/** qemu would cache up to 32 MiB of each file's tables, for which the pod has no memory. Small entries make a miss cheap. */
+const TABLE_CACHE = { 'l2-cache-size': 4 * 2 ** 20, 'l2-cache-entry-size': 4096 };
+
 export const dataDiskNode = ({ name, path, format, isDevice, useDirectIo }: PreparedDisk): object => ({
   'node-name': NODE_PREFIX + name,
   driver: format,
   ...(format === 'qcow2' && { backing: null }),
+  ...(isBesideRoot({ name, file: basename(path) }) && TABLE_CACHE),
   discard: 'unmap',
   cache: { direct: useDirectIo, 'no-flush': false },
   file: { driver: isDevice ? 'host_device' : 'file', filename: path, locking: 'on' },

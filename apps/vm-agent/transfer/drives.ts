@@ -29,9 +29,6 @@ interface BlockNode {
 export const queryNodes = (qmp: QmpClient): Promise<BlockNode[]> =>
   qmp.execute('query-named-block-nodes', { flat: true });
 
-/** A copy reads or writes in order, and the pod's memory has no room for a full cache of each file. */
-const SMALL_CACHE = { 'l2-cache-size': 2 ** 20, 'l2-cache-entry-size': 4096 };
-
 /** Opens the files that qemu does not have yet. */
 export async function openDataDrives(
   qmp: QmpClient,
@@ -44,7 +41,7 @@ export async function openDataDrives(
     const name = dataDiskOfDrive(drive);
     if (name === undefined || nodes.some((node) => node['node-name'] === drive)) continue;
     const node = dataDiskNode(preparedFile(name, dataFile(directory, name)));
-    await qmp.execute('blockdev-add', { ...node, ...SMALL_CACHE, 'node-name': drive, 'read-only': isReadOnly });
+    await qmp.execute('blockdev-add', { ...node, 'node-name': drive, 'read-only': isReadOnly });
   }
 }
 

@@ -1,4 +1,5 @@
 /** The pod that copies data disks from a VM's earlier root storage to its current one. See restore/carry.ts. */
+
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
@@ -12,6 +13,7 @@ import { rootDiskOf } from '../disks/disk.ts';
 import { TASK_CONTAINERS } from '../names.ts';
 import type { StoredVm } from '../observation.ts';
 import type { NodeRuntime } from '../protocol.ts';
+import { carryPodName } from '../restore/carry.ts';
 import { EARLIER_STATE_DIRECTORY } from './layout.ts';
 import { userContext } from './vm-pod.ts';
 import { MOUNTS, stateVolume } from './volumes.ts';
@@ -23,9 +25,9 @@ const NEEDS: Needs = {
   memory: { request: 0, limit: 256, guaranteed: 128, least: 96 },
 };
 
-export const carryPodRef = ({ metadata }: Pod): { namespace?: string; name: string } => ({
-  namespace: metadata.namespace,
-  name: `carry-${metadata.name}`,
+export const carryPodRef = (owner: Pod): { namespace?: string; name: string } => ({
+  namespace: owner.metadata.namespace,
+  name: carryPodName(owner),
 });
 
 interface CarryPodInput {

@@ -2,10 +2,13 @@
  * A VM that gets a new root disk on its node takes along the files beside the old one. They are copied, so the earlier
  * disks stay whole. Until that is done, the VM holds those disks, and its pod gets no power request.
  */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { listDataFiles } from '../disks/data-disk-kinds.ts';
-import type { Instance, Vm } from '../observation.ts';
+import { type Instance, isPlaced, type Vm } from '../observation.ts';
+import { hasPreparedVolumes } from './advance.ts';
 
 /** `vm` is still on the `earlier` disks. All its files are carried over, apart from the data disks named in `replaced`. */
 export function withCarry(vm: ComputeNode, earlier: EarlierDisks, replaced: readonly string[] = []): EarlierDisks {
@@ -16,13 +19,17 @@ export function withCarry(vm: ComputeNode, earlier: EarlierDisks, replaced: read
 /** The names of the data disks that are yet to be copied. */
 export const pendingCarry = ({ status }: ComputeNode): string[] | undefined => status?.recovery?.earlier?.filesToCarry;
 
+/** Takes the VM's pod. */
+export const carryPodName = ({ metadata }: Pod): string => `carry-${metadata.name}`;
+
 export function summarizeCarry(
   vm: Vm,
-  { node, agent }: Instance,
+  instance: Instance,
 ): { phase: 'Provisioning' | 'Failed'; reason: string; message: string } | undefined {
-  const names = pendingCarry(vm);
-  if (names === undefined || node !== 'Ready' || agent === undefined || agent.state === 'failed') return undefined;
+  const [names, { node, pod }] = [pendingCarry(vm), instance];
+  if (names === undefined || node !== 'Ready' || !pod || !isPlaced(vm) || !hasPreparedVolumes(vm, instance))
+    return undefined;
   if (vm.status.stepError !== undefined) return { phase: 'Failed', ...vm.status.stepError };
-  const message = `Copying the data disks that keep their data: ${names.join(', ')}`;
+  const message = `Pod ${carryPodName(pod)} copies the data disks that keep their data: ${names.join(', ')}`;
   return { phase: 'Provisioning', reason: 'CopyingDataDisks', message };
 }

@@ -121,8 +121,7 @@ spec:
     - name: vm
       expression: dyn(params)
   validations:
-    - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && (has(variables.vm.spec.root.claimName) || !variables.vm.?status.?placement.?claimName.orValue("vm-").startsWith("vm-") || size(variables.vm.spec.?dataDisks.orValue([])) > 0))
-    - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && ((variables.vm.?status.?rootStorage.orValue(variables.vm.spec.root.?storage.orValue("")) == "PersistentVolumeClaim" && !has(variables.vm.spec.root.disk) && !has(variables.vm.spec.root.claimName) && variables.vm.?status.?placement.hasValue() && (variables.vm.status.?bootCount.orValue(0) > 0 || variables.vm.status.?restore.?completedAt.hasValue())) || has(variables.vm.spec.root.claimName) || variables.vm.?status.?placement.?claimName.hasValue() || variables.vm.spec.?dataDisks.orValue([]).exists(disk, has(disk.claimName))))
+    - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && (has(variables.vm.spec.root.claimName) || !variables.vm.?status.?placement.?claimName.orValue("vm-").startsWith("vm-") || variables.vm.spec.?dataDisks.orValue([]).exists(disk, has(disk.claimName))))
       messageExpression: '"ComputeNode " + string(variables.vm.metadata.name) + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims in this cluster at once, even with deletionPolicy: Retain."'
       reason: Forbidden
 ---

@@ -10,7 +10,7 @@ import { findContainerProcess } from '../../../tools/devstack/real-nodes/process
 import { GuestVm } from '../../../tools/devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../../tools/devstack/vm/guest-writer.ts';
 import { eventually } from '../../support/eventually.ts';
-import { bootVm, NODE, type VmFixture } from './fixture.ts';
+import { bootVm, ERASE_AT_ONCE, NODE, type VmFixture } from './fixture.ts';
 import { createBackup, expectBackupToEnd, readBackup } from './transfers.ts';
 
 const CHECKSUM = 'sha256sum /data/random';
@@ -65,6 +65,30 @@ export function testBackups(fixture: VmFixture): void {
     await vm.run('echo later >/data/later && sync');
     expect(await rebootWith('restore', 'running', '--in-place')).toBe(checksum);
     expect(await rebootWith('undo-restore', 'db')).toBe(`later\n${checksum}`);
+  });
+
+  test('an excluded data disk keeps its latest data through a restore in place and its undo', async () => {
+    const own = await bootVm(fixture, 'files', {
+      dataDisks: [{ name: 'cache', sizeGiB: 1, excludeFromBackups: true }],
+      ...ERASE_AT_ONCE,
+    });
+    const write = (text: string) =>
+      own.run(`for to in /data/text /dev/vdc; do echo ${text} | dd of=$to conv=fsync; done; sync`);
+    const rebootWith = async (...args: string[]) => {
+      const bootId = await own.bootId();
+      await fixture.holdfast('vm', ...args);
+      await own.waitForBoot(bootId);
+      return own.run('echo $(cat /data/text) $(head -n 1 /dev/vdc)');
+    };
+    await write('first');
+    await createBackup(fixture.stack, own, 'files');
+    await expectBackupToEnd(fixture.stack, 'files', 'Completed');
+    await write('second');
+    expect(await rebootWith('restore', 'files', '--in-place')).toBe('first second');
+    await write('third');
+    expect(await rebootWith('undo-restore', 'files')).toBe('second third');
+    await fixture.kubectl('delete', 'computenodebackup', 'files');
+    await own.delete();
   });
 
   test('a receiver that hangs does not stall the guest', async () => {

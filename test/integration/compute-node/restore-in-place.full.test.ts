@@ -1,8 +1,13 @@
 /** `holdfast vm restore --in-place` and its undoing, as a user who cannot read nodes. The tests depend on their order. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import {
+  NODE_REPORT_ANNOTATION,
+  POWER_REQUEST_ANNOTATION,
+  SYSTEM_NAMESPACE,
+} from '../../../core/compute-node/names.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
+import { eventually } from '../../support/eventually.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from './backup-fixture.ts';
@@ -212,4 +217,37 @@ test('a deletion during a restore applies its policy to the disk that has the da
   expect(await plane.whenEvent('web', 'DiskRetained')).toMatchObject({
     message: expect.stringContaining(first.instanceId),
   });
+});
+
+test('no guest boots before its excluded data disk is carried over, in a restore and in its undo', async () => {
+  const dataDisks = [
+    { name: 'saved', sizeGiB: 1 },
+    { name: 'cache', sizeGiB: 1, excludeFromBackups: true },
+  ];
+  await plane.createVm('nas', { placement: { nodeName: 'node-1' }, dataDisks });
+  const { uuid, placement } = await plane.whenStatus('nas', RUNNING);
+  const owner = { namespace: 'default', name: 'nas' };
+  disks.add(placement!.instanceId, owner);
+  await reportDisks();
+  await addBackup(plane, 6, ['saved'], { name: 'nas', uuid, dataDiskFiles: ['saved'] });
+  const carry = async (bootCount: number) => {
+    const { podName } = await plane.whenStatus('nas', { reason: 'CopyingDataDisks', bootCount });
+    const pod = await eventually('the pod runs', () => plane.client.get(pods, { ...owner, name: `carry-${podName}` }), {
+      until: ({ status }) => status?.phase === 'Running',
+    });
+    expect(pod.spec.containers[0]?.args).toEqual(['carry', expect.any(String), 'cache']);
+    expect((await plane.vmPods('nas'))[0]?.metadata.annotations).not.toHaveProperty([POWER_REQUEST_ANNOTATION]);
+    const patch = mergePatch({}, { status: { phase: 'Succeeded' } });
+    await plane.client.patch(pods, pod.metadata, patch, { subresource: 'status' });
+  };
+  const restoring = beginRestore('db-6', 'nas');
+  await carry(1);
+  const { task, report, result } = await restoring;
+  expect(task).toMatchObject({ root: true, dataDisks: [], dataFiles: ['saved'] });
+  await report({ state: 'succeeded' });
+  expect(await result).toMatchObject({ code: 0 });
+  const undone = vm('undo-restore nas');
+  await carry(2);
+  expect(await undone).toMatchObject({ code: 0 });
+  await plane.whenStatus('nas', { ...RUNNING, placement: { instanceId: placement!.instanceId } });
 });

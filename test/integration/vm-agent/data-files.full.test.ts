@@ -226,7 +226,7 @@ describeWith([...HOST_POD_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'the writer
     await pod.start();
     pod.request('Running');
     await waitForShell(pod, 1);
-    await using writer = await GuestWriter.start(() => ({ host: pod.address, enter }), { dataDisk: DATA });
+    await using writer = await GuestWriter.start(() => ({ host: pod.address, enter: [enter] }), { dataDisk: DATA });
     await writer.waitForWrites();
     await writer.stop();
     expect((await writer.verify()).lost).toEqual([]);

@@ -156,8 +156,7 @@ function transfer(world: World, volume: Volume, request: TransferRequest, behavi
   const report = simulateTransfer(request, volume.transfer, behavior);
   volume.transfer = { ...report, hasYielded: report.state === 'yielded' && request.mode !== 'Copy' };
   if (report.state === before) return;
-  if (report.state === 'yielded')
-    world.sent.set(request.id, { ...volume, data: volume.data!, at: '' });
+  if (report.state === 'yielded') world.sent.set(request.id, { ...volume, data: volume.data!, at: '' });
   if (report.state !== 'accepted') return;
   const { data, files, bootCount, image } = world.sent.get(request.id)!;
   Object.assign(volume, { data, files, bootCount, image });

@@ -59,7 +59,7 @@ export async function moveBareLive(baseline: Baseline, activity?: GuestActivity)
     await mirror(baseline, source, drives, activity !== undefined);
     await startMigration(source.qmp, TARGET.ip, PORTS.migration);
     await untilMigration(source, 'pre-switchover');
-    await finish(source, drives);
+    await finish(source);
     await source.qmp.execute('migrate-continue', { state: 'pre-switchover' });
     await Promise.all([untilMigration(source, 'completed'), untilMigration(target, 'completed')]);
     await target.qmp.execute('nbd-server-stop');
@@ -85,7 +85,7 @@ export async function moveBareStopped(baseline: Baseline): Promise<{ sentBytes: 
   const target = await startTarget(baseline, diskOnly(TARGET.name), ['root']);
   return countSentBytes(baseline.stack, SOURCE.name, async () => {
     await mirror(baseline, source, ['root'], false);
-    await finish(source, ['root']);
+    await finish(source);
     await Promise.all([source.kill(), target.kill()]);
     return {};
   });
@@ -147,7 +147,7 @@ async function mirror({ diskGiB }: Baseline, source: BareProcess, drives: Drive[
   await untilMirrors(source, 'ready');
 }
 
-async function finish(source: BareProcess, drives: Drive[]): Promise<void> {
+async function finish(source: BareProcess): Promise<void> {
   await finishMirrors(source.qmp, (await querySource(source.qmp)).jobs);
   await untilMirrors(source, 'concluded');
   await removeMirrors(source.qmp);
