@@ -217,8 +217,9 @@ describeWith([...HOST_POD_PREREQUISITES, ...RESTIC_PREREQUISITES], 'a backup wit
 
 describeWith([...HOST_POD_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'the writer of the test guest', () => {
   test('writes to a data disk too, and notices a record that only this disk has lost', async () => {
-    const { pid, enter, shell } = await openNamespaces();
-    await shell('ip link set lo up');
+    const namespaces = await openNamespaces();
+    const { pid, enter } = namespaces;
+    await namespaces.shell('ip link set lo up');
     const pod = new HostPod(WITH_DATA);
     pod.define({ network: { ...pod.definition.network, ports: [{ port: GUEST_PORTS.http, protocol: 'TCP' }] } });
     pod.sandbox = { pid, address: '127.0.0.1' };
