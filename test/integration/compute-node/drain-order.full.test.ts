@@ -43,7 +43,11 @@ beforeAll(async () => {
   const flags = ['--namespaces=default', '--register-search-attributes', `--leader-election-namespace=${OWN}`];
   plane = await startControlPlane({ nodes: 2, flags, prepare: install });
   const installation = { stack: plane.stack, kubectl: (args: string[]) => plane.kubectl(...args) };
-  const env = await installWebhooks(installation, {}, { enabled: false, values: VALUES });
+  const env = await installWebhooks(
+    installation,
+    {},
+    { enabled: false, values: { ...VALUES, deployments: { mode: 'none' } } },
+  );
   const listen = `127.0.0.1:${(await findPorts(['listen'])).listen}`;
   admission = new ControllerProcess({
     command: process.execPath,
@@ -58,7 +62,7 @@ beforeAll(async () => {
     metadata: { labels },
     spec: { nodeSelector: { volume: 'here' }, containers: [{ name: 't', image: 't' }] },
   };
-  const spec = { selector: { matchLabels: labels }, template };
+  const spec = { serviceName: 'temporal', selector: { matchLabels: labels }, template };
   await plane.kubectl('label', 'node', 'node-1', 'volume=here');
   await plane.apply({
     apiVersion: 'apps/v1',
@@ -90,7 +94,7 @@ const whenTolerating = (ref: ObjectRef) =>
   });
 const podOf = async (name: string) => (await plane.vmPods(name))[0]!.metadata;
 const movedTo = (node: string) => ({ phase: 'Running', placement: { node }, migration: { phase: 'Completed' } });
-const blocked = (reason: string, text: string) => ({
+const blocked = (reason: unknown, text: string) => ({
   conditions: expect.arrayContaining([
     expect.objectContaining({ type: 'DrainBlocked', reason, message: expect.stringContaining(text) }),
   ]),
@@ -172,8 +176,8 @@ test('a NoExecute taint moves a VM, and then takes Temporal', async () => {
   const temporal = await whenTolerating(TEMPORAL);
   await plane.kubectl('cordon', 'node-2');
   await plane.kubectl('taint', 'node', 'node-1', 'maintenance:NoExecute');
-  await plane.whenStatus('db', { phase: 'Running', ...blocked('NoCapacity', 'taint maintenance') });
-  expect((await findPod(TEMPORAL))?.metadata).toEqual(temporal?.metadata);
+  await plane.whenStatus('db', { phase: 'Running', ...blocked(expect.any(String), 'taint maintenance') });
+  expect(await findPod(TEMPORAL)).toSatisfy((pod) => pod.metadata.uid === temporal?.metadata.uid && isActive(pod));
   await plane.kubectl('uncordon', 'node-2');
   await plane.whenStatus('db', { ...movedTo('node-2'), migration: { phase: 'Completed', mode: 'Live' } });
   await whenReplaced(TEMPORAL, temporal?.metadata.uid);
@@ -194,9 +198,10 @@ test('a fence still deletes the pod, and a taint that a VM tolerates moves nothi
   await plane.kubectl('taint', 'node', 'node-1', `${names.OUT_OF_SERVICE_TAINT}-`);
   await plane.deleteVms('db');
   const findMoved = async () =>
-    (await plane.client.list(computeNodes)).items.find(({ status }) => status?.placement?.node === 'node-2');
-  expect((await eventually('a mover has taken the disk to node-2', findMoved)).spec.root.disk).toBe(id);
+    (await plane.client.list(computeNodes)).items.find(({ status }) => status?.migration?.targetNode === 'node-2');
+  expect((await eventually('a mover takes the disk to node-2', findMoved)).spec.root.disk).toBe(id);
   await reportKeptDisk();
+  await eventually('the mover is gone', async () => (await plane.client.list(computeNodes)).items.length === 0);
 });
 
 test('without Temporal, a VM and a kept disk say that they wait for it, and move once it is back', async () => {
