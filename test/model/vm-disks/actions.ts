@@ -18,7 +18,7 @@ import { BEHAVIOR_LABEL } from '../../integration/compute-node/simulated-transfe
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { FakeClient } from '../../support/fixtures/fake-client.ts';
 import { type Cluster, type Machine, NAMESPACE, POD_GC_MS } from './cluster.ts';
-import { drawDataFiles, toggleDataFile } from './data-files.ts';
+import { BOTH_FILES, drawDataFiles, toggleDataFile } from './data-files.ts';
 import { servesBackup } from './drained-backups.ts';
 import { checkDrained, checkRecovery, checkRefusedUndo, WITHOUT_VIRTIO } from './invariants.ts';
 import type { Volume } from './world.ts';
@@ -278,6 +278,21 @@ export const ACTIONS: Record<string, [number, Action]> = {
   ],
   'create a VM on a claim': [0, createWith({ root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } })],
   'create a VM on its node': [0, createWith({ root: { storage: 'NodeLocal' } })],
+  'create a VM with data disks': [0, createWith({ dataDisks: BOTH_FILES })],
+  'see a restore end': [
+    0,
+    onVm(
+      ({ status }) => status?.restore?.completedAt && status.phase === 'Running',
+      () => true,
+    ),
+  ],
+  'see an undo end': [
+    0,
+    onVm(
+      ({ status }) => status?.recovery?.cause === 'Undo' && !status.recovery.earlier && status.phase === 'Running',
+      () => true,
+    ),
+  ],
   'choose a disk': [
     6,
     onVm(

@@ -10,6 +10,8 @@ import type { Guest, Volume, World } from './world.ts';
 const SAVED = { name: 'saved', sizeGiB: 1 };
 const EXCLUDED = { name: 'excluded', sizeGiB: 1, excludeFromBackups: true };
 
+export const BOTH_FILES = [SAVED, EXCLUDED];
+
 export const FILE_SITUATIONS = [
   'a guest found its data disks on another volume',
   'a data disk went back with its root disk',
@@ -18,7 +20,7 @@ export const FILE_SITUATIONS = [
   'a removed disk came back',
 ];
 
-export const drawDataFiles = ({ random }: World) => random.pick([[SAVED], [SAVED, EXCLUDED], [EXCLUDED, SAVED]]);
+export const drawDataFiles = ({ random }: World) => random.pick([[SAVED], BOTH_FILES, [EXCLUDED, SAVED]]);
 
 /** Returns the new `spec.dataDisks`. */
 export function toggleDataFile({ random }: World, { spec: { dataDisks = [] } }: ComputeNode) {

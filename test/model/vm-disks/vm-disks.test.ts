@@ -121,6 +121,18 @@ test("a drain keeps as many replicas serving as the user's budget asks for, and 
 test('a data disk beside the root disk keeps its data, unless a person takes it back or its node dies', () =>
   check('files', FILE_SITUATIONS, 8));
 
+test('an excluded data disk keeps its latest data through a restore in place and its undo', async () => {
+  const restore = ['restore in place', 'see a restore end', 'write', 'undo a restore', 'see an undo end'];
+  const { violations, trace, seen } = await simulate(1, [
+    'create a VM with data disks',
+    'back up',
+    'write',
+    ...restore,
+  ]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen).toEqual(expect.arrayContaining(['a restore kept an excluded disk', 'an undo kept an excluded disk']));
+});
+
 test.for(seeds(60, { atLeast: 2 }))('seed %i gives the same trace beside a namespace with copies', async (seed) => {
   const { trace } = await simulate(seed);
   expect((await simulate(seed, 'disks', seed % 2 === 0 ? 'unlisted' : 'served')).trace).toEqual(trace);
