@@ -59,12 +59,17 @@ function findUnreported(ports: VmPorts, { metadata: { namespace } }: ComputeNode
 }
 
 /** The leader would list the disk only after some seconds, and never while its node or cluster is silent. */
-export async function recordKeptDisk({ client }: VmPorts, vm: PlacedVm): Promise<void> {
+export async function recordKeptDisk({ client, clusters }: VmPorts, vm: PlacedVm): Promise<void> {
   if (!deletesData(vm) || usesExistingDisk(vm)) return;
   const { namespace = '', name } = vm.metadata;
   const { cluster, node } = vm.status.placement;
   const ref = rootDiskOf(vm, vm.status.placement);
-  const disk = { ...ref, ...(ref.diskId && { node }), name: diskName(ref), owner: { namespace, name } } as Disk;
+  const access = clusters.find(vm.status.placement);
+  const reported = access.kind === 'connected' ? access.connection.cache.storage.listDisksOwnedBy(vm.metadata) : [];
+  const disk: Disk = reported.find((each) => each.name === diskName(ref)) ?? {
+    ...(ref.diskId === undefined ? ref : { ...ref, node }),
+    ...{ name: diskName(ref), owner: { namespace, name } },
+  };
   for (const listedIn of [namespace, SYSTEM_NAMESPACE]) {
     const problem = findProblem(disk, listedIn === namespace);
     try {
