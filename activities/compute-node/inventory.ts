@@ -13,6 +13,11 @@ import { findImageBackup } from './backup/vm-backups.ts';
 import { instanceKey } from './clusters/cache.ts';
 import type { VmPorts } from './ports.ts';
 
+export interface PlacementPorts extends Pick<VmPorts, 'computeNodes' | 'backups'> {
+  config: Pick<VmPorts['config'], 'policy'>;
+  clusters: Pick<VmPorts['clusters'], 'list'>;
+}
+
 const NO_STORAGE: ClusterStorage = {
   isKnownIn: () => false,
   hasDefaultClass: () => undefined,
@@ -25,10 +30,10 @@ const NO_STORAGE: ClusterStorage = {
 export const listPlacedInstances = (vms: readonly ComputeNode[]): Set<string> =>
   new Set(vms.flatMap((vm) => listInstanceIds(vm).map((id) => instanceKey(vm.metadata.namespace, id))));
 
-export const listOtherVms = ({ computeNodes }: VmPorts, vm: ComputeNode): ComputeNode[] =>
+export const listOtherVms = ({ computeNodes }: Pick<VmPorts, 'computeNodes'>, vm: ComputeNode): ComputeNode[] =>
   computeNodes.list().filter(({ metadata }) => metadata.uid !== vm.metadata.uid);
 
-export function readPlacementInput(ports: VmPorts, vm: ComputeNode, onlyNode?: string): PlacementInput {
+export function readPlacementInput(ports: PlacementPorts, vm: ComputeNode, onlyNode?: string): PlacementInput {
   const others = listOtherVms(ports, vm);
   const placed = listPlacedInstances([vm, ...others]);
   const input: PlacementInput = {

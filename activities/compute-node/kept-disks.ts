@@ -28,6 +28,8 @@ export interface DiskPorts
   namespaces: StoreReader<KubernetesObject>;
 }
 
+export type DiskReader = Omit<DiskPorts, 'client' | 'log' | 'recorder' | 'nowMs'>;
+
 export interface ClusterDisks {
   cluster: string;
   connection: ClusterConnection;
@@ -46,7 +48,7 @@ export interface DiskObservation {
  * False if the controller does not watch the VMs of a disk's namespace, so that the disk would only seem unused. A disk
  * without an owner may be used in any. A listed namespace that is deleted takes its Role with it, and has no VMs.
  */
-export function canSeeHolders(ports: DiskPorts, name: string | undefined): boolean {
+export function canSeeHolders(ports: DiskReader, name: string | undefined): boolean {
   const { computeNodes: vms, namespaces, servedNamespaces: served } = ports;
   if (served === undefined) return vms.isFresh();
   if (name === undefined || !served.includes(name)) return false;
@@ -54,7 +56,7 @@ export function canSeeHolders(ports: DiskPorts, name: string | undefined): boole
 }
 
 /** Undefined while a cache is behind. */
-export function observeDisks(ports: DiskPorts): DiskObservation | undefined {
+export function observeDisks(ports: DiskReader): DiskObservation | undefined {
   if (![ports.computeClusters, ports.computeDisks, ports.namespaces].every((store) => store.isFresh()))
     return undefined;
   const vms = ports.computeNodes.list();
@@ -94,7 +96,7 @@ const diskOf = ({ metadata, spec: { claimName, lastUsedBy } }: ComputeDisk): Dis
   claimName === undefined ? { diskId: metadata.name } : { namespace: lastUsedBy?.namespace ?? '', claimName };
 
 function listDisks(
-  ports: DiskPorts,
+  ports: DiskReader,
   cluster: string,
   cache: ClusterCache,
   isHeld: (disk: DiskRef) => boolean,
@@ -124,7 +126,7 @@ function listDisks(
 }
 
 function describe(
-  ports: DiskPorts,
+  ports: DiskReader,
   cluster: string,
   cache: ClusterCache,
   disk: Disk,
@@ -153,7 +155,7 @@ function describe(
 }
 
 /** A kept disk has no tolerations. A NoExecute taint that any VM tolerates reserves the node, and so moves no such disk. */
-export function listReservingTolerations({ computeNodes }: DiskPorts, cache: ClusterCache, node: string): object[] {
+export function listReservingTolerations({ computeNodes }: DiskReader, cache: ClusterCache, node: string): object[] {
   if (cache.describeNode(node, []).drainingTaints === undefined) return [];
   return computeNodes.list().flatMap((vm) => (isMover(vm) ? [] : userTolerations(vm)));
 }

@@ -1,5 +1,5 @@
 /** `holdfast doctor`: checks an installation, or lists what is still open before it is removed. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { vmBaselinePolicyObjects } from '../../deploy/manifests/baseline-policy.ts';
 import { vmAccessObjects, vmControllerObjects } from '../../deploy/manifests/vm-rbac.ts';
@@ -7,8 +7,10 @@ import { readVersion } from '../../workers/version.ts';
 import { diagnose } from '../client/doctor/diagnose.ts';
 import type { CheckResult } from '../client/doctor/findings.ts';
 import { type Features, readInstallation } from '../client/doctor/installation.ts';
+import { checkNodeDrain } from '../client/doctor/node-drain.ts';
 import { checkBeforeUninstall } from '../client/doctor/uninstall.ts';
 import { withCluster } from './cluster.ts';
+import { rehearserFor } from './compute-node/drain-rehearser.ts';
 import { controllerObjects } from './install.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';
@@ -17,6 +19,7 @@ import { terminalWidth, wrapText } from './terminal.ts';
 
 interface DoctorFlags extends ClusterFlags, TemporalFlags, OutputFlags {
   beforeUninstall?: boolean;
+  node?: string;
 }
 
 const ALL_FEATURES: Features = {
@@ -33,6 +36,7 @@ A check is skipped if you lack its RBAC permissions.
 Examples:
   holdfast doctor
   holdfast doctor -o json
+  holdfast doctor --node node-1
   holdfast doctor --before-uninstall`;
 
 export function addDoctorCommand(program: Command): void {
@@ -40,6 +44,12 @@ export function addDoctorCommand(program: Command): void {
     .command('doctor')
     .description('Checks the installation and names the fix for each problem; changes nothing.')
     .option('--before-uninstall', 'list only what still needs the controller, and what uninstalling would leave behind')
+    .addOption(
+      new Option(
+        '--node <name>',
+        'list only what a drain of this node would wait for, reboot or leave behind',
+      ).conflicts('beforeUninstall'),
+    )
     .addHelpText('after', HELP);
   addOutputOption(addTemporalOptions(addClusterOptions(command))).action((flags: DoctorFlags) => doctor(flags));
 }
@@ -53,7 +63,9 @@ async function doctor(flags: DoctorFlags): Promise<void> {
   const format = readFormat(flags);
   const findings = await withCluster(flags, async (client, userNamespace) => {
     const installation = await readInstallation(client);
-    const context = { client, installation, userNamespace, version: readVersion(), nowMs: Date.now() };
+    const rehearseDrains = rehearserFor(client, userNamespace, installation);
+    const context = { client, installation, userNamespace, rehearseDrains, version: readVersion(), nowMs: Date.now() };
+    if (flags.node !== undefined) return checkNodeDrain({ ...context, expected: [] }, flags.node);
     if (flags.beforeUninstall) return checkBeforeUninstall({ ...context, expected: await objectsFor(ALL_FEATURES) });
     const expected = installation.isMember
       ? [...vmBaselinePolicyObjects(), ...vmAccessObjects()]

@@ -73,7 +73,7 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   return { step, status: { ...vm.status, ...summary, conditions, openstackStatus: toOpenStackStatus(phase, vm) } };
 }
 
-function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {
+export function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {
   const { uid = '', generation } = vm.metadata;
   return {
     uuid: vm.spec.uuid ?? uid,

@@ -15,6 +15,8 @@ const MISSING_OBJECTS = {
 /** The user may not try out a pod, so the rejection says nothing about the template. */
 export const isDeniedToUser = (message: string): boolean => RBAC_DENIAL.test(message);
 
+export const exceedsQuota = (message: string): boolean => message.includes('exceeded quota');
+
 /** `others` are the objects of the input that are not planned. */
 export function judgeForbiddenPod(message: string, others: readonly { kind: string; name: string }[]): Findings {
   if (isDeniedToUser(message)) return { blockers: [], warnings: [] };

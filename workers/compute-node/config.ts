@@ -74,10 +74,16 @@ export const VM_SETTINGS: readonly Setting[] = [
   ANNOTATIONS,
 ];
 
+export const readPlacementPolicy = (read: <T>(definition: Setting) => T): VmConfig['policy'] => ({
+  cpuOvercommit: read(OVERCOMMIT),
+  numaThresholdPercent: read(THRESHOLD),
+  tieBreak: read(TIE_BREAK),
+});
+
 /** Returns undefined if VMs are disabled. The other settings are validated either way. */
 export function readVmConfig(read: <T>(definition: Setting) => T): VmConfig | undefined {
   const config: VmConfig = {
-    policy: { cpuOvercommit: read(OVERCOMMIT), numaThresholdPercent: read(THRESHOLD), tieBreak: read(TIE_BREAK) },
+    policy: readPlacementPolicy(read),
     unreachableAfterMs: read<number>(UNREACHABLE) * 1000,
     schedulingTimeoutMs: read<number>(SCHEDULING) * 1000,
     podAnnotations: read(ANNOTATIONS),

@@ -14,7 +14,7 @@ import type { VmPorts } from '../ports.ts';
 import { listBackupsFor, listBackupsOf } from './indexes.ts';
 import { readBackupsAtDeletion } from './last-backup.ts';
 
-export function findImageBackup({ backups }: VmPorts, vm: ComputeNode): ComputeNodeBackup | undefined {
+export function findImageBackup({ backups }: Pick<VmPorts, 'backups'>, vm: ComputeNode): ComputeNodeBackup | undefined {
   const name = backupToRestore(vm);
   return name === undefined ? undefined : backups.get({ namespace: vm.metadata.namespace, name });
 }

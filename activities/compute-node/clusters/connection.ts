@@ -28,6 +28,8 @@ interface ConnectionScope {
   served: readonly string[] | undefined;
   /** A member cluster is watched whole, because its kubeconfig allows that and placement then knows what is free. */
   watched?: readonly string[];
+  /** If false, the caller fills the cache and sets the UID. */
+  isWatched?: boolean;
 }
 
 export class ClusterConnection {
@@ -44,13 +46,13 @@ export class ClusterConnection {
   readonly #stopped = new AbortController();
   readonly #running: Promise<void>;
 
-  constructor(client: KubernetesClient, { served, watched }: ConnectionScope) {
+  constructor(client: KubernetesClient, { served, watched, isWatched = true }: ConnectionScope) {
     this.cache = new ClusterCache(served);
     this.client = client;
     this.provider = this.providerWith(client);
     this.backups = new ClusterBackups(client, this.cache);
     this.restic = new ResticPods(client, this.cache);
-    this.#running = this.#run(client, watched);
+    this.#running = isWatched ? this.#run(client, watched) : Promise.resolve();
   }
 
   providerWith(client: KubernetesClient): VmProvider {

@@ -39,7 +39,7 @@ export type ClusterEntry = Omit<ClusterInventory, 'uid' | 'isReachable' | 'nodes
 
 type Member = KubeconfigFollower<ClusterConnection, Cause>;
 
-const LOCAL_CLUSTER = 'local';
+export const LOCAL_CLUSTER = 'local';
 const FIELD = 'spec.kubeconfigSecretRef';
 
 export class ClusterRegistry {

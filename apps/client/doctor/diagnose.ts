@@ -29,7 +29,7 @@ import { checkTemporalAuth } from './temporal-auth.ts';
 import { checkTemporalCertificates } from './temporal-certificates.ts';
 import { checkTemporalPods, findTemporalServer } from './temporal-pods.ts';
 import { checkTemporalVolume } from './temporal-volume.ts';
-import { checkVmDrains } from './vm-drains.ts';
+import { checkSecondBudgets, checkVmDrains } from './vm-drains.ts';
 import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
 import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
 import { checkWorlds } from './worlds.ts';
@@ -46,6 +46,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
       controller: async () => [skipped(message)],
       policies: () => checkPolicies(context),
       ...vms,
+      'vm-drains': () => checkSecondBudgets(context),
     });
   }
   const [crds, leader, configuration] = [readCrds(context), findLeader(context), readConfiguration(context)];

@@ -1,54 +1,39 @@
 import { expect, test } from 'vitest';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
-import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
+import { NAME_LABEL } from '../../../core/compute-node/names.ts';
 import { anObject, doctorContext, linesOf } from '../../../test/support/fixtures/doctor.ts';
-import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
-import { checkVmDrains } from './vm-drains.ts';
+import { checkSecondBudgets, checkVmDrains } from './vm-drains.ts';
 
-const MOVES = { migration: { onCordon: 'LiveOrRestart' } };
-const STAYS = { migration: { onCordon: 'Stay' } };
+async function check(effects: DrainOutcome['effect'][], unchecked: string[] = []) {
+  const outcomes = effects.map((effect, index) => {
+    return { subject: anObject('ComputeNode', `db-${index}`), node: 'n', effect, message: 'Why' };
+  });
+  return linesOf(await checkVmDrains({ ...doctorContext([]), rehearseDrains: async () => ({ outcomes, unchecked }) }));
+}
 
-const check = async (vms: KubernetesObject[]) => linesOf(await checkVmDrains(doctorContext(vms)));
-
-test('says nothing without VMs', async () => {
+test('says nothing without VMs, and ok only if it has seen everything', async () => {
   expect(await check([])).toEqual([]);
+  expect(await check(['moves', 'reboots'])).toEqual([expect.stringMatching(/^ok/)]);
+  expect(await check(['unknown'], ['Not seen'])).toEqual(['skipped: Not seen']);
 });
 
 test('names all VMs with the same cause in one warning', async () => {
-  const names = Array.from({ length: 9 }, (_, index) => `db-${index}`);
-  const lines = await check([
-    computeNode('moves', MOVES),
-    computeNode('default'),
-    ...names.map((name) => computeNode(name, STAYS)),
+  expect(await check(['blocks', 'moves', 'blocks', 'stays'])).toEqual([
+    'warning: computenode/db-0, computenode/db-2 would block a drain of node n Fix: Why',
+    expect.stringMatching(/^warning: computenode\/db-3 would stay behind/),
   ]);
-  expect(lines).toEqual([expect.stringMatching(/^warning: .* would block a drain.* Fix: Set spec.migration/)]);
-  expect(lines[0]?.match(/(?<=computenode\/)\S+/g)).toEqual(names);
 });
 
-test.each([
-  ['NoCapacity', /^warning: computenode\/db .* being drained Fix: .*the cause: why/],
-  ['TooManyMigrations', /^ok/],
-  ['AwaitingDrain', /^ok/],
-])('DrainBlocked with the reason %s gives %s', async (reason, pattern) => {
-  const vm = computeNode('db', MOVES, {
-    conditions: [{ type: 'DrainBlocked', status: 'True', reason, message: 'why' }],
-  });
-  expect(await check([vm])).toEqual([expect.stringMatching(pattern)]);
-});
-
-test.each([
-  ['Stay', /^warning: .* only copy of a disk/],
-  ['Live', /^ok/],
-])('a stopped VM with a node-local disk and onCordon: %s gives %s', async (onCordon, pattern) => {
-  const { vm } = scenario({ spec: { powerState: 'Stopped', migration: { onCordon } } });
-  expect(await check([vm])).toEqual([expect.stringMatching(pattern)]);
-});
-
-test('names a kept disk that blocks a drain, and no other', async () => {
-  const disks = ['Blocked', 'Moving', 'Stays'].map((drain) =>
-    anObject('ComputeDisk', `team/${drain.toLowerCase()}`, { spec: { drain, message: 'why' } }),
-  );
-  expect(await check(disks)).toEqual([
-    'warning: computedisk/blocked -n team cannot leave a node that is being drained Fix: why',
+test("explains the error that a user's budget causes in a member cluster", async () => {
+  const labels = { [NAME_LABEL]: 'db', app: 'db' };
+  const objects = [
+    anObject('Pod', 'team/vm-db', { spec: { nodeName: 'n' } }, { labels }),
+    ...['team', 'other'].map((namespace) =>
+      anObject('PodDisruptionBudget', `${namespace}/one`, { spec: { selector: { matchLabels: { app: 'db' } } } }),
+    ),
+  ];
+  expect(linesOf(await checkSecondBudgets(doctorContext(objects)))).toEqual([
+    expect.stringMatching(/one -n team selects VM db .*more than one PodDisruptionBudget/),
   ]);
+  expect(await checkSecondBudgets(doctorContext(objects), 'n2')).toEqual([]);
 });

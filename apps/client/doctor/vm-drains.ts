@@ -1,47 +1,62 @@
-/** Names the VMs that would hold up a drain until a person acts, or whose disk a drain would leave behind. */
-import { AWAITING_DRAIN } from '../../../core/compute-node/migration/cordon.ts';
-import {
-  type DrainBlocker,
-  forecastDrain,
-  leavesDiskBehind,
-} from '../../../core/compute-node/migration/drain-forecast.ts';
-import { TOO_MANY_MIGRATIONS } from '../../../core/compute-node/migration/target.ts';
-import { findCondition } from '../../../core/util/conditions.ts';
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import { computeDisks, computeNodes } from '../../../kubernetes/resource-types.ts';
+/** Reports what a drain would do with VMs and kept disks. */
+import { isUserBudgetOf } from '../../../core/compute-node/migration/budgets.ts';
+import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
+import { NAME_LABEL, PROTECTED_LABEL } from '../../../core/compute-node/names.ts';
+import { printable } from '../../../core/util/printable.ts';
+import type { DisruptionBudget } from '../../../crds/gateway.ts';
+import { podDisruptionBudgets, pods } from '../../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
-import { type Finding, orOk, warning } from './findings.ts';
-import { argsOf } from './resources.ts';
-import { checkVisible } from './visible.ts';
+import { type Finding, listSome, ok, problem, skipped, warning } from './findings.ts';
+import { argsOf, listAll } from './resources.ts';
 
-const DISK_STAYS: DrainBlocker = {
-  problem: 'would leave the only copy of a disk on a drained node, because spec.migration.onCordon is Stay',
-  fix: 'Before you delete the node, set spec.migration.onCordon: LiveOrRestart.',
-};
+const MOVE_FIRST = 'If the node will not return, remove the setting Stay, or back the disk up first.';
 
 /** A cluster without VMs has no finding. No list is cut off, because any one VM stops the replacement of a pool. */
-export const checkVmDrains = (context: DoctorContext): Promise<Finding[]> =>
-  checkVisible(context, async (list) => {
-    const vms = await list(computeNodes);
-    const disks = (await list(computeDisks)).filter(({ spec }) => spec.drain === 'Blocked');
-    if (vms.length + disks.length === 0) return [];
-    const found = vms.flatMap((vm) => listBlockers(vm, context.nowMs).map((blocker) => ({ ...blocker, vm })));
-    const warnings = [...Map.groupBy(found, ({ problem, fix }) => problem + fix).values()].map((group) => {
-      const { problem, fix } = group[0]!;
-      return warning(`${group.map(({ vm }) => argsOf(vm)).join(', ')} ${problem}`, fix);
-    });
-    const blocking = disks.map((disk) =>
-      warning(`${argsOf(disk)} cannot leave a node that is being drained`, disk.spec.message ?? ''),
-    );
-    return orOk([...warnings, ...blocking], 'No VM has settings that would block a drain');
-  });
+export async function checkVmDrains({ rehearseDrains }: DoctorContext): Promise<Finding[]> {
+  const { outcomes, unchecked } = await rehearseDrains({});
+  const troubled = outcomes.filter(({ effect }) => effect === 'blocks' || effect === 'stays');
+  const warnings = [...Map.groupBy(troubled, ({ node, effect, message }) => node + effect + message).values()].map(
+    (group) => describeTrouble(group, warning),
+  );
+  const findings = [...warnings, ...unchecked.map(skipped)];
+  return findings.length > 0 || outcomes.length === 0
+    ? findings
+    : [ok('Each node can be drained of its VMs and disks')];
+}
 
-/** During a drain the controller knows more, such as that no node has room. */
-function listBlockers(vm: ComputeNode, nowMs: number): DrainBlocker[] {
-  const forecast = [...forecastDrain(vm, nowMs), ...(leavesDiskBehind(vm, nowMs) ? [DISK_STAYS] : [])];
-  const blocked = findCondition(vm.status?.conditions, 'DrainBlocked', 'True');
-  if (blocked === undefined || [TOO_MANY_MIGRATIONS.reason, AWAITING_DRAIN].includes(blocked.reason ?? ''))
-    return forecast;
-  const fix = `Uncordon the node, or remove the cause: ${blocked.message}`;
-  return [...forecast, { problem: 'cannot leave a node that is being drained', fix }];
+/** All outcomes have the same node, effect and message. */
+function describeTrouble(outcomes: DrainOutcome[], ifBlocked: typeof warning): Finding {
+  const { node, effect, message } = outcomes[0]!;
+  const names = outcomes.map(({ subject }) => argsOf(subject)).join(', ');
+  return effect === 'blocks'
+    ? ifBlocked(`${names} would block a drain of node ${node}`, printable(message))
+    : warning(`${names} would stay behind. ${message}`, MOVE_FIRST);
+}
+
+export function describeOutcome(outcome: DrainOutcome): Finding {
+  const { subject, effect, message } = outcome;
+  if (effect === 'blocks' || effect === 'stays') return describeTrouble([outcome], problem);
+  const text = `${argsOf(subject)} ${message}`;
+  if (effect === 'reboots') return warning(text, 'To choose the time yourself, run `holdfast vm migrate --restart`.');
+  return effect === 'moves' ? ok(text) : skipped(text);
+}
+
+/** Only in the controller's cluster does a webhook answer the eviction before the API server counts the budgets. */
+export async function checkSecondBudgets({ client }: DoctorContext, node?: string): Promise<Finding[]> {
+  const vmPods = (await listAll(client, pods, undefined, `${NAME_LABEL},${PROTECTED_LABEL}`)).filter(
+    ({ spec }) => spec.nodeName === (node ?? spec.nodeName),
+  );
+  if (vmPods.length === 0) return [];
+  return ((await listAll(client, podDisruptionBudgets)) as DisruptionBudget[]).flatMap((budget) => {
+    const names = vmPods
+      .filter(
+        ({ metadata }) => metadata.namespace === budget.metadata.namespace && isUserBudgetOf(budget, metadata.labels),
+      )
+      .map(({ metadata }) => metadata.labels?.[NAME_LABEL] ?? '');
+    if (names.length === 0) return [];
+    return warning(
+      `${argsOf(budget)} selects VM ${listSome(names)} beside Holdfast's budget, so kubectl drain fails with "more than one PodDisruptionBudget"`,
+      'Keep the budget, and repeat the drain: the VMs move anyway.',
+    );
+  });
 }

@@ -1,25 +1,34 @@
 import { expect, test } from 'vitest';
+import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
 import { previewVm } from '../../../core/preview/compute-node.ts';
 import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { type DraftPlan, newPlan } from './drafts.ts';
 import { addDrainWarnings } from './vm-drains.ts';
 
-const LIVE = { network: { mode: 'Nat' }, cpuModel: 'Westmere', migration: { onCordon: 'Live' } };
+const blocksUntilBoot: RehearseDrains = async ({ planned = [] }) => ({
+  outcomes: planned.map(({ vm, isBooting }) => ({
+    subject: vm,
+    node: 'n',
+    effect: isBooting ? 'moves' : 'blocks',
+    message: 'Why',
+  })),
+  unchecked: [],
+});
 
-function planEdit(spec: object, change: DraftPlan['change']) {
+async function planEdit(spec: object, change: DraftPlan['change']) {
   const [live, applied] = [scenario({}).vm, scenario({ spec }).vm];
   const plan = { ...newPlan(applied, 'db.yaml'), change, vm: previewVm(live, applied, 0) };
-  const notes = addDrainWarnings([{ plan, live, applied }], 0);
+  const notes = await addDrainWarnings([{ plan, live, applied }], blocksUntilBoot);
   return { ...plan, notes };
 }
 
-test('a new network mode ends the warning only with a restart', () => {
-  const warnings = [expect.stringMatching(/^The VM would block a drain.*Bridge/)];
-  expect(planEdit(LIVE, 'update')).toMatchObject({ warnings, blockers: [], notes: [] });
-  expect(planEdit({ ...LIVE, restart: { id: '1' } }, 'update').warnings).toEqual([]);
+test('a changed VM gets a warning, and a restart counts as a boot', async () => {
+  const warnings = ['The VM would block a drain. Why'];
+  expect(await planEdit({}, 'update')).toMatchObject({ warnings, blockers: [], notes: [] });
+  expect((await planEdit({ restart: { id: '1' } }, 'update')).warnings).toEqual([]);
 });
 
-test('an unchanged VM gets a note', () => {
-  const notes = [expect.stringMatching(/^computenode\/db in \w+ would block a drain.*LiveOrRestart/)];
-  expect(planEdit({ migration: { onCordon: 'Stay' } }, 'none')).toMatchObject({ warnings: [], blockers: [], notes });
+test('an unchanged VM gets a note', async () => {
+  const notes = [expect.stringMatching(/^computenode\/db in \w+ would block a drain. Why/)];
+  expect(await planEdit({}, 'none')).toMatchObject({ warnings: [], blockers: [], notes });
 });

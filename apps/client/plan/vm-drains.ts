@@ -1,20 +1,28 @@
 /** Names the VMs that would block a drain after the apply. They are no blockers of the apply, so no exit code changes. */
-import { forecastDrain } from '../../../core/compute-node/migration/drain-forecast.ts';
+import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import { type Draft, isAffected, refOf } from './drafts.ts';
+import { type Draft, isAffected, keyOf, refOf } from './drafts.ts';
 
 /** Returns notes for the VMs that the apply leaves alone. Warnings would give each a block, and crowd out the changes. */
-export function addDrainWarnings(drafts: Draft[], nowMs: number): string[] {
-  const notes: string[] = [];
-  for (const { plan, live, applied } of drafts) {
-    if (applied === undefined || plan.vm === undefined) continue;
-    const vm = { ...applied, status: (live as ComputeNode | undefined)?.status } as ComputeNode;
+export async function addDrainWarnings(drafts: Draft[], rehearseDrains: RehearseDrains): Promise<string[]> {
+  const planned = drafts.flatMap(({ plan, live, applied }) => {
+    if (applied === undefined || plan.vm === undefined) return [];
+    const metadata = { ...applied.metadata, uid: live?.metadata.uid };
+    const vm = { ...applied, metadata, status: (live as ComputeNode | undefined)?.status } as ComputeNode;
     const { power, machineChange } = plan.vm;
-    const isBooting = power === 'start' || power === 'restart' || machineChange?.appliesAt === 'release';
-    for (const { problem, fix } of forecastDrain(vm, nowMs, isBooting)) {
-      if (isAffected(plan)) plan.warnings.push(`The VM ${problem}. ${fix}`);
-      else notes.push(`${refOf(vm)} in ${plan.namespace} ${problem}. ${fix}`);
-    }
+    return { plan, vm, isBooting: power === 'start' || power === 'restart' || machineChange?.appliesAt === 'release' };
+  });
+  if (planned.length === 0) return [];
+  const { outcomes, unchecked } = await rehearseDrains({ planned });
+  const blocking = new Map(
+    outcomes.filter(({ effect }) => effect === 'blocks').map((each) => [keyOf(each.subject), each]),
+  );
+  const notes = unchecked.map((sentence) => `Drains: ${sentence}.`);
+  for (const { plan, vm } of planned) {
+    const { message } = blocking.get(keyOf(vm)) ?? {};
+    if (message === undefined) continue;
+    if (isAffected(plan)) plan.warnings.push(`The VM would block a drain. ${message}`);
+    else notes.push(`${refOf(vm)} in ${plan.namespace} would block a drain. ${message}`);
   }
   return notes;
 }

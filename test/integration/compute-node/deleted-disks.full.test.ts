@@ -380,9 +380,9 @@ test('a drain takes a kept disk and a kept claim on a local volume along, and th
   const [id, claim] = await Promise.all([leave(), leaveClaim('local')]);
   await createLocalVolume('local', 'node-2');
   await plane.kubectl('uncordon', 'node-2');
-  const hard = 'pods=0,secrets=0,persistentvolumeclaims=1,count/computenodes.compute.holdfast.dev=0';
+  const hard = 'pods=0,secrets=0,persistentvolumeclaims=1';
   await plane.kubectl('create', 'quota', 'full', `--hard=${hard}`);
-  await expect.poll(async () => Object.keys((await plane.get('quota', 'full')).status?.used ?? {})).toHaveLength(4);
+  await expect.poll(async () => Object.keys((await plane.get('quota', 'full')).status?.used ?? {})).toHaveLength(3);
   await drain().finally(() => plane.kubectl('delete', 'quota', 'full'));
   expect([disks.list(), otherDisks.list()]).toMatchObject([[], [{ owner: { name: 'old', aliases: [id] } }]]);
   await expect.poll(async () => (await plane.client.list(computeNodes)).items).toEqual([]);

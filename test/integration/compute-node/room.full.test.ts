@@ -26,7 +26,7 @@ async function install(cluster: VmCluster) {
 }
 
 beforeAll(async () => {
-  plane = await startControlPlane({ nodes: 3, prepare: install });
+  plane = await startControlPlane({ nodes: 3, flags: ['--register-search-attributes'], prepare: install });
 });
 afterAll(() => plane?.stop());
 
@@ -107,6 +107,35 @@ test('the controller can only move a limit, and Kubernetes ends a loan that is l
   await patch({ hard: { pods: '9' } }).finally(() => controller.close());
   await plane.kubectl('delete', 'pod', 'other', '--force');
   await eventually('the limit is back', readQuota, { until: ({ status }) => status?.hard?.pods === spec?.hard?.pods });
+});
+
+test('the doctor foretells a drain, which then goes that way', async () => {
+  const resources = { vcpus: 1, memoryMiB: 2048 };
+  await Promise.all([
+    createVm('db', 'Running', { resources, network: { mode: 'Nat' } }),
+    createVm('legacy', 'Running', { network: { mode: 'Bridge' }, migration: { onCordon: 'LiveOrRestart' } }),
+    createVm('old', 'Stopped', { resources }),
+  ]);
+  await plane.kubectl('cordon', 'node-3');
+  await setMemory('node-2', '4Gi');
+  await fillQuota('pods');
+  const text = await plane.holdfast('doctor', '--node=node-1');
+  expect(text).toMatch(/ok +vms +computenode.db -n default migrates live to node node-2/);
+  expect(text).toMatch(/warning +vms +computenode.legacy -n default moves to node node-2 with a reboot/);
+  expect(text).toMatch(/computenode.old -n default moves to node node-2, which has no room to start it/);
+  await expect(plane.holdfast('doctor', '--node=node-9')).rejects.toThrow('there is no node node-9');
+
+  await plane.kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce=restricted');
+  const { code, stdout } = await plane.tryHoldfast('doctor', '--node=node-1', '-ojson');
+  await plane.kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce-');
+  expect([code, JSON.parse(stdout).problems]).toEqual([1, 3]);
+  expect(stdout).toContain('violates PodSecurity');
+
+  await plane.patchVm('old', { migration: { onCordon: 'Stay' } });
+  await drain('node-1');
+  await plane.whenStatus('db', { placement: { node: 'node-2' }, migration: { mode: 'Live' } });
+  await plane.whenStatus('legacy', { placement: { node: 'node-2' }, migration: { mode: 'Restart' } });
+  await setMemory('node-2', '64Gi');
 });
 
 test('a stopped VM leaves without its memory, and starts only with all of it', async () => {
