@@ -293,6 +293,18 @@ export const ACTIONS: Record<string, [number, Action]> = {
       () => true,
     ),
   ],
+  'create a VM that names its kept disk': [
+    0,
+    onOne(
+      ({ api }) => api.list(types.computeDisks),
+      async (cluster, listed) => {
+        const created = await createWith({ image: { containerDisk: 'example/other:1' } })(cluster);
+        const metadata = { annotations: { [names.ROOT_DISK_ANNOTATION]: listed.metadata.name } };
+        if (created) cluster.api.update(types.computeNodes, { namespace: NAMESPACE, name: 'db' }, { metadata });
+        return created;
+      },
+    ),
+  ],
   'choose a disk': [
     6,
     onVm(

@@ -60,7 +60,7 @@ const DISK_SITUATIONS = [
   ...Object.keys(ACTIONS).filter((name) => ACTIONS[name]![0] > 0 && !FENCE_ACTIONS.includes(name)),
   ...Object.keys(LOSSES),
   ...DRAIN_SITUATIONS,
-  ...['a VM got its disk back', 'a VM got the disk that was chosen'],
+  'a VM got its disk back',
   ...['a disk moved', 'a disk was restored', 'a disk was restored elsewhere'],
   ...['a backup expired', 'a backup expired after a takeover'],
   ...['a restore in place succeeded', 'a restore in place met damage', 'a guest got its replaced disk back'],
@@ -101,6 +101,13 @@ test.for(RETURNS)('a VM that is created again gets its disk back from $name', as
   const { violations, trace, seen } = await simulate(1, actions);
   expect(violations, trace.join('\n')).toEqual([]);
   expect(seen, trace.join('\n')).toEqual(expect.arrayContaining([...situations, 'a VM got its disk back']));
+});
+
+test('a VM from another image gets the disk that is chosen', async () => {
+  const script = [ON_NODE, 'write', 'delete a VM', 'create a VM that names its kept disk', 'write'];
+  const { violations, trace, seen } = await simulate(1, script);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen, trace.join('\n')).toContain('a VM got the disk that was chosen');
 });
 
 test("a drain takes a deleted namespace's disk along", async () => {
