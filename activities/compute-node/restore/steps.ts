@@ -111,7 +111,8 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
   const disks: RestoredDisk[] = [];
   for (const disk of listPendingDisks(vm, restore)) {
     // The pod would take what this restore has written for another disk as its own.
-    const hasOtherDisk = !disk.isBesideRoot && restore.disks?.some(({ volume }) => volume === disk.volume);
+    const hasOtherDisk =
+      !disk.isBesideRoot && restore.disks?.some(({ volume, isBesideRoot }) => !isBesideRoot && volume === disk.volume);
     const isKept = hasOtherDisk || (isBlock(disk) && (await keepsBlockVolume(context, restore, disk)));
     disks.push(isKept ? { ...disk, isKept } : disk);
   }

@@ -45,7 +45,9 @@ function findImmutableChanges(before: unknown, after: unknown, schema: Structura
 function checkKind(live: KubernetesObject, next: KubernetesObject): string[] {
   switch (live.kind) {
     case 'ComputeNode':
-      return [checkRestoredSpec, checkVm].flatMap((check) => check(live as ComputeNode, next as ComputeNode));
+      return [checkRestoredSpec, checkVm, checkDataDisks].flatMap((check) =>
+        check(live as ComputeNode, next as ComputeNode),
+      );
     case 'GameStatefulSet':
       return checkVolumeClaims(live as GameStatefulSet, next as GameStatefulSet);
     case 'Deployment':
@@ -79,6 +81,18 @@ function checkVm(live: ComputeNode, { spec: after }: ComputeNode): string[] {
     ...(isStorageAllowed ? [] : [`spec.root.storage: ${STORAGE_IMMUTABLE}`]),
     ...((after.root.sizeGiB ?? 0) < minGiB ? ['spec.root.sizeGiB: A disk cannot shrink.'] : []),
   ];
+}
+
+function checkDataDisks({ spec, status }: ComputeNode, { spec: { dataDisks = [] } }: ComputeNode): string[] {
+  return dataDisks.flatMap(({ name, sizeGiB = 0, claimName }, index) => {
+    const [before, file] = [spec.dataDisks, status?.dataDiskFiles].map((disks) =>
+      disks?.find((disk) => disk.name === name),
+    );
+    if (before === undefined) return [];
+    if ((before.sizeGiB === undefined) === (claimName === undefined))
+      return `spec.dataDisks[${index}]: A data disk cannot change between claimName and sizeGiB.`;
+    return sizeGiB < Math.min(before.sizeGiB ?? 0, file?.sizeGiB ?? 0) ? 'spec.dataDisks: A disk cannot shrink.' : [];
+  });
 }
 
 /** The fields that are immutable unless a restore has changed them. */

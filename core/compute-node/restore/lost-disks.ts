@@ -108,5 +108,5 @@ export function checkBackup(vm: StoredVm, { name, backup }: NamedBackup): Backup
 function isUnfinished(vm: StoredVm, disk: RestoredDisk): boolean {
   const restore = activeRestore(vm);
   if (restore === undefined || bytesOf(restore, disk) === undefined) return false;
-  return !restore.disks?.some(({ volume, isKept }) => isKept && volume === disk.volume);
+  return !restore.disks?.some(({ volume, isKept, isBesideRoot }) => isKept && !isBesideRoot && volume === disk.volume);
 }

@@ -63,7 +63,7 @@ function restore(
   if (!root && dataFiles.length === 0) return { state: 'succeeded', kept: [] };
   const volume = mount(cluster, pod);
   for (const name of dataFiles) volume.files = { [name]: snapshot.files?.[name] ?? '', ...volume.files };
-  if (volume.data === undefined) Object.assign(volume, { data: snapshot.data, restoredBy: restoreId });
+  if (root && volume.data === undefined) Object.assign(volume, { data: snapshot.data, restoredBy: restoreId });
   cluster.world.seen.push(snapshot.cluster === cluster.name ? 'a disk was restored' : 'a disk was restored elsewhere');
   return { state: 'succeeded', kept: volume.restoredBy === restoreId ? [] : [ROOT_FILE] };
 }
