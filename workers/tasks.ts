@@ -163,7 +163,8 @@ export const TASKS = {
   'vm-tolerations': {
     runsOn: 'leader',
     file: 'compute-node/tolerations.ts',
-    writes: "the NoExecute tolerations of VM pods and the trial Temporal, which it deletes after its node's last VM",
+    writes:
+      "the NoExecute tolerations of VM pods and the trial Temporal, and the label for Temporal's budget; deletes a pod that outstays a taint",
   },
   'outage-drains': {
     runsOn: 'leader',

@@ -75,6 +75,3 @@ export const describeBlockedEviction = (pod: Pod): string =>
   `Pod ${pod.metadata.name} is the last working replica, and ` +
   `${isAllocator(pod) ? 'matchmakers need it' : 'drains need it to wait for players and to move VMs'}. It can go once another ` +
   `replica can take over. If none can within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server and VM.`;
-
-export const describeHeldTemporal = ({ metadata }: Node): string =>
-  `Temporal goes last, because the VMs and disks on node ${metadata.name} need it to move. holdfast doctor lists those that cannot.`;

@@ -110,10 +110,11 @@ test('an only controller that serves the webhooks outlasts a waiting drain', asy
   expect(await isAllowed()).toBe(true);
 });
 
-test('Temporal and the only controller outlast the VMs of their node, up to the cap on drains', async () => {
+test('the only controller outlasts the VMs of its node, and then lets Temporal go first', async () => {
   const running = { phase: 'Running', containerStatuses: [{ name: 'controller', state: { running: {} } }] };
   const own = [aServer('holdfast-temporal-0', running, 'temporal'), aServer('holdfast-a', running, 'controller')];
-  const hold = { metadata: { ...holdPodRef('node', 'hold'), labels: { [PROTECTED_LABEL]: 'true' } as object } };
+  const labels: object = { [PROTECTED_LABEL]: 'true' };
+  const hold = { metadata: { ...holdPodRef('node', 'hold'), labels }, spec: { nodeName: 'node' } };
   const client = {
     get: async (_: unknown, { name }: { name: string }) =>
       [NODE, hold, ...own].find((each) => each.metadata.name === name),
@@ -131,8 +132,10 @@ test('Temporal and the only controller outlast the VMs of their node, up to the 
   const evict = async ({ metadata }: (typeof own)[0]) =>
     (await plugin({ namespace, subResource: 'eviction', object: { metadata } } as never, new AbortController().signal))
       .allowed;
-  for (; nowMs < NOW + 2 * RECOVERY_MS; nowMs += 30_000)
-    expect(await Promise.all(own.map(evict))).toEqual([false, false]);
+  for (; nowMs < NOW + 2 * RECOVERY_MS; nowMs += 30_000) expect(await evict(own[1]!)).toBe(false);
+  Object.assign(own[0]!.metadata, { labels });
   hold.metadata.labels = {};
-  expect(await Promise.all(own.map(evict))).toEqual([true, true]);
+  expect(await evict(own[1]!)).toBe(false);
+  Object.assign(own[0]!.metadata, { labels: {} });
+  expect(await evict(own[1]!)).toBe(true);
 });

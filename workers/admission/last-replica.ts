@@ -2,13 +2,12 @@
  * The plugin that orders a drain which leaves no node for Holdfast: the last admission server and the last controller go
  * after the game servers. Their PodDisruptionBudgets alone would keep the first forever, and let the second go as soon
  * as Temporal has gone. The last allocator, through which matches are released, is treated like the first.
- * All of them, and the trial Temporal, also go after the VMs of their node, whose moves need them.
+ * All of them also go after the VMs of their node, whose moves need them.
  */
 
 import {
   decideLastReplica,
   describeBlockedEviction,
-  describeHeldTemporal,
   isAdmissionServer,
   isAllocator,
   isDraining,
@@ -16,7 +15,6 @@ import {
 import { isHolding } from '../../core/compute-node/migration/node-hold.ts';
 import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
 import { TRIAL_POD } from '../../core/installation/temporal-pods.ts';
-import { isActive } from '../../core/pods/predicates.ts';
 import { COMPONENT_LABEL, podSelectorOf } from '../../crds/api.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -40,10 +38,7 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     const { pod, node } = await readPodAndNode(ports, target, signal);
     const component = pod?.metadata.labels?.[COMPONENT_LABEL] ?? '';
     // Only someone who may change Nodes can start a drain, so that stands in for authentication.
-    if (pod === undefined || node === undefined || !isDraining(node)) return ALLOWED;
-    if (pod.metadata.name === TRIAL_POD && isActive(pod) && (await hasVms(ports, node, signal)))
-      return { allowed: false, message: describeHeldTemporal(node) };
-    if (!COMPONENTS.includes(component)) return ALLOWED;
+    if (pod === undefined || node === undefined || !isDraining(node) || !COMPONENTS.includes(component)) return ALLOWED;
     const labelSelector = podSelectorOf(component);
     const { items: replicas } = await client.list(pods, { namespace: ownNamespace, labelSelector, signal });
     if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
@@ -71,10 +66,17 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
   };
 }
 
-/** The hold pod exists before any cordon, so the order in which a drain's evictions arrive does not matter. */
-async function hasVms({ client }: PodRemovalPorts, { metadata }: Node, signal: AbortSignal): Promise<boolean> {
+/**
+ * The hold pod exists before any cordon, so the order in which a drain's evictions arrive does not matter.
+ * Only a controller can then take the trial Temporal out of its budget.
+ */
+async function hasVms(ports: PodRemovalPorts, { metadata: { name } }: Node, signal: AbortSignal): Promise<boolean> {
   try {
-    return isHolding(await findObject(client, pods, holdPodRef(metadata.name, 'hold'), { signal }));
+    for (const ref of [holdPodRef(name, 'hold'), { namespace: ports.ownNamespace, name: TRIAL_POD }]) {
+      const pod = await findObject(ports.client, pods, ref, { signal });
+      if (isHolding(pod) && pod?.spec.nodeName === name) return true;
+    }
+    return false;
   } catch (error) {
     // An installation for some namespaces may read these pods only if it runs VMs.
     if (isApiError(error, 'forbidden')) return false;

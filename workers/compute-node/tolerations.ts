@@ -1,12 +1,16 @@
-/** The leader keeps a NoExecute taint from deleting the pods of VMs, and the trial Temporal that their moves need. */
+/**
+ * The leader keeps a NoExecute taint from deleting the pods of VMs, and the trial Temporal that their moves need.
+ * It also puts that Temporal into the chart's PodDisruptionBudget, so that no drain depends on a webhook's answer.
+ */
 import type { ClusterConnection } from '../../activities/compute-node/clusters/connection.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { isHolding } from '../../core/compute-node/migration/node-hold.ts';
-import { INSTANCE_LABEL } from '../../core/compute-node/names.ts';
+import { INSTANCE_LABEL, PROTECTED_LABEL } from '../../core/compute-node/names.ts';
 import { outstaysTaint, planTolerations } from '../../core/compute-node/pod/evicting-taints.ts';
 import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
 import { isVmPod } from '../../core/compute-node/pod/own-pod.ts';
 import { TRIAL_POD } from '../../core/installation/temporal-pods.ts';
+import { isActive } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -16,7 +20,7 @@ import { pods } from '../../kubernetes/resource-types.ts';
 import type { Requeue } from '../reconcile-loop.ts';
 import { startPlannedLoop, type Work } from './planned-loop.ts';
 
-const TEMPORAL_INTERVAL_MS = 5_000;
+const TEMPORAL_INTERVAL_MS = 2_000;
 
 /** `trialNamespace` is undefined without the trial Temporal. Returns the function that stops it. */
 export const addTolerations = (ports: VmPorts, trialNamespace: string | undefined): (() => void) =>
@@ -42,14 +46,17 @@ async function tolerate(client: KubernetesClient, pod: Pod): Promise<void> {
   if (tolerations) await client.patch(pods, metadata, mergePatch({ uid: metadata.uid }, { spec: { tolerations } }));
 }
 
-/** As in a drain, Temporal goes last. On a local volume it could start on no other node. */
+/** Temporal goes last. On a local volume it could start on no other node. */
 async function keepTemporal({ client }: VmPorts, { cache }: ClusterConnection, namespace: string): Promise<Requeue> {
   const pod = await findObject(client, pods, { namespace, name: TRIAL_POD });
   const name = pod?.spec.nodeName;
-  if (pod !== undefined && name !== undefined) {
-    if (isHolding(cache.pods.get(holdPodRef(name, 'hold')))) await tolerate(client, pod);
-    else if (outstaysTaint(pod, cache.nodes.get({ name })))
-      await remove(client, pods, pod.metadata, { uid: pod.metadata.uid });
-  }
+  if (pod === undefined || name === undefined || !isActive(pod)) return { afterMs: TEMPORAL_INTERVAL_MS };
+  const { uid } = pod.metadata;
+  const isNeeded = isHolding(cache.pods.get(holdPodRef(name, 'hold'))) && !cache.describeNode(name).isFenced;
+  const labels = { [PROTECTED_LABEL]: isNeeded ? 'true' : null };
+  if (isNeeded !== isHolding(pod))
+    await client.patch(pods, pod.metadata, mergePatch({ uid }, { metadata: { labels } }));
+  if (isNeeded) await tolerate(client, pod);
+  else if (outstaysTaint(pod, cache.nodes.get({ name }))) await remove(client, pods, pod.metadata, { uid });
   return { afterMs: TEMPORAL_INTERVAL_MS };
 }

@@ -9,7 +9,7 @@ import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 
 export const OUTAGE_TAINTS: readonly string[] = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 
-/** Taint eviction goes by the first toleration that matches, so a fence still deletes the pod at once. */
+/** Taint eviction goes by the first toleration that matches, so a fence still deletes a VM's pod at once. */
 const ADDED = [
   { key: OUT_OF_SERVICE_TAINT, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 },
   { operator: 'Exists', effect: 'NoExecute' },
@@ -29,11 +29,21 @@ export function planTolerations(pod: Pod): object[] | undefined {
   return isProtected || !isActive(pod) || !pod.spec.nodeName ? undefined : [...tolerationsOf(pod), ...ADDED];
 }
 
-/** True if only the added tolerations keep the pod on its node. */
-export function outstaysTaint(pod: Pod, node: Node | undefined): boolean {
+/** The tolerations that the pod had before. Undefined if none were added. */
+export function ownTolerationsOf(pod: Pod): object[] | undefined {
   const all = tolerationsOf(pod);
   const start = all.findLastIndex(
     ({ key, tolerationSeconds }) => key === OUT_OF_SERVICE_TAINT && tolerationSeconds === 0,
   );
-  return start >= 0 && isActive(pod) && listDrainingTaints(node, all.slice(0, start)).length > 0;
+  return start < 0 ? undefined : all.slice(0, start);
+}
+
+/**
+ * True if only the added tolerations keep the pod on its node. That includes a fence: taint eviction does not shorten
+ * the timer that an outage has started, as long as the pod tolerates every taint.
+ */
+export function outstaysTaint(pod: Pod, node: Node | undefined): boolean {
+  const own = ownTolerationsOf(pod);
+  const evicts = (taint: Taint): boolean => !OUTAGE_TAINTS.includes(taint.key) && !tolerates(own, taint);
+  return own !== undefined && isActive(pod) && listEvictingTaints(node).some(evicts);
 }

@@ -98,4 +98,19 @@ spec:
           {{- /* A StatefulSet's template cannot change, so it keeps its size. The controller enlarges the claim. */}}
           {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast-temporal" | dig "spec" "volumeClaimTemplates" (list dict) | first }}
           requests: { storage: {{ dig "spec" "resources" "requests" "storage" $trial.storage.size $installed | quote }} }
+{{- if (.Values.vm).enabled }}
+---
+# The VMs of a drained node need Temporal to move. The controller sets this label while Temporal's node has any.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: holdfast-temporal-after-vms
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  minAvailable: 1
+  selector:
+    matchLabels:
+      {{- include "holdfast.temporalSelector" . | nindent 6 }}
+      compute.holdfast.dev/protected: "true"
+{{- end }}
 {{- end }}

@@ -34,7 +34,9 @@ async function install(cluster: VmCluster) {
   await cluster.kubectl('create', 'namespace', OWN);
   const args = ['template', 'holdfast', 'deploy/chart', `--namespace=${OWN}`];
   const objects = parseAllDocuments(await cluster.helm(args, { image: IMAGE, ...VALUES })).map((each) => each.toJS());
-  await cluster.apply(listOf(objects.filter((each) => /^(Custom|ServiceAccount|ValidatingAdm)|Role/.test(each?.kind))));
+  await cluster.apply(
+    listOf(objects.filter((each) => /^(Custom|ServiceAccount|ValidatingAdm|PodDis)|Role/.test(each?.kind))),
+  );
   await cluster.kubectl('wait', '--for=condition=Established', 'crd', '--all');
   return { KUBECONFIG: await writeControllerKubeconfig(cluster.stack), HOLDFAST_TRIAL_VOLUME_SIZE: '1Gi' };
 }
@@ -57,7 +59,7 @@ beforeAll(async () => {
     readyUrl: `http://${listen}/readyz`,
   });
   await admission.whenReady();
-  const labels = { app: 'temporal' };
+  const labels = { 'app.kubernetes.io/name': 'holdfast', 'app.kubernetes.io/component': 'temporal' };
   const template = {
     metadata: { labels },
     spec: { nodeSelector: { volume: 'here' }, containers: [{ name: 't', image: 't' }] },
@@ -137,7 +139,8 @@ async function reportKeptDisk(id?: string) {
 test('each node is drained in turn: the replicas reboot one after the other, and Temporal goes last', async () => {
   const slow = { ...REPLICA, podLabels: { app: 'etcd', [BEHAVIOR_LABEL]: 'slow' } };
   await createVms({ a: slow, b: slow });
-  const temporal = await whenRunning(TEMPORAL);
+  await whenRunning(TEMPORAL);
+  const temporal = await whenTolerating(TEMPORAL);
   const drained = drain('node-1');
   const findWaiting = async () =>
     (await plane.client.list(computeNodes)).items.find(
@@ -148,7 +151,7 @@ test('each node is drained in turn: the replicas reboot one after the other, and
   await plane.whenStatus(first, { migration: { phase: 'Copying', mode: 'Restart' } });
   await plane.whenStatus(second, blocked('WaitingForBudget', 'PodDisruptionBudget etcd needs 1 ready'));
   expect(await evict(await podOf(second))).toMatchObject(refused('DrainBlocked'));
-  expect(await evict(TEMPORAL)).toMatchObject(refused('Temporal goes last'));
+  expect(await evict(TEMPORAL)).toMatchObject(refused('disruption budget'));
 
   await plane.patchVm(first, { podLabels: { [BEHAVIOR_LABEL]: null } });
   await plane.whenStatus(second, { migration: { phase: 'Copying' } });
