@@ -52,15 +52,27 @@ export function watchDeletedClaims(ports: Ports, cluster: WatchedCluster): Unsub
   };
   for (const pod of pods.list()) noteStage(pod);
   const stopPods = pods.onChange(({ object }) => noteStage(object));
+  // The deleted claims of root disks, by the name of their volume. That gets a new claim, unless Holdfast gives it up.
+  const undecided = new Map<string, PersistentVolumeClaim>();
+  const warnIfLeft = (claim: PersistentVolumeClaim): void => {
+    const retained = storage.findRetainedVolume(claim.metadata);
+    if (retained !== undefined) undecided.set(retained.volume.metadata.name, claim);
+    else if (ownPolicyOf(storage.findVolumeOf(claim)) === 'Retain')
+      warnOfVolume(ports, cluster, claim, 'the claim was deleted and the reclaim policy is Retain');
+  };
+  const stopVolumes = storage.volumes.onChange(({ kind, object: { metadata, spec } }) => {
+    const claim = undecided.get(metadata.name);
+    undecided.delete(metadata.name);
+    if (claim !== undefined && kind !== 'deleted' && spec?.claimRef?.uid === claim.metadata.uid) warnIfLeft(claim);
+  });
   const stopClaims = storage.claims.onChange(({ kind, object: claim }) => {
     if (kind !== 'deleted') return;
     const hasData = stagesWithData.delete(claim.metadata.uid) || isDiskOrBackup(claim);
-    if (!hasData || claim.metadata.labels?.[ERASED_LABEL] !== undefined) return;
-    if (ownPolicyOf(storage.findVolumeOf(claim)) === 'Retain')
-      warnOfVolume(ports, cluster, claim, 'the claim was deleted and the reclaim policy is Retain');
+    if (hasData && claim.metadata.labels?.[ERASED_LABEL] === undefined) warnIfLeft(claim);
   });
   return () => {
     stopPods();
+    stopVolumes();
     stopClaims();
   };
 }
