@@ -184,7 +184,8 @@ export const TASKS = {
   'vm-drain-cap': {
     runsOn: 'leader',
     file: 'compute-node/drain-cap.ts',
-    writes: "the label that keeps a VM's pod in its PodDisruptionBudget, once `maxDrainSeconds` has passed",
+    writes:
+      "the label that keeps a VM's pod in its PodDisruptionBudget, or deletes the pod from a tainted node, once `maxDrainSeconds` has passed",
   },
   'stop-backups': {
     runsOn: 'leader',

@@ -95,6 +95,13 @@ const LOCAL_CLAIM = [
   }),
   anObject('PersistentVolume', 'v', { spec: { nodeAffinity: { required: { nodeSelectorTerms: ON_N } } } }),
 ];
+const HOST_PATH = anObject('PersistentVolume', 'v', { spec: { hostPath: { path: '/data' } } });
+
+function having(status: object): readonly KubernetesObject[] {
+  const objects = vm('db');
+  Object.assign(objects[0].status, status);
+  return objects;
+}
 
 test.for<[string, KubernetesObject[], RegExp[], Options?]>([
   ['no VM', TWO, []],
@@ -112,7 +119,25 @@ test.for<[string, KubernetesObject[], RegExp[], Options?]>([
   [
     'room for one',
     [...node('n'), ...node('n2', '750Mi'), ...vm('a'), ...vm('b'), ...vm('c', STOPPED)],
-    [/^a moves/, /^b blocks: .*insufficient memory/, /^c moves: .*no room to start it/],
+    [/^a moves/, /^b blocks: .*insufficient memory/, /^c moves: moves to node n2/],
+  ],
+  [
+    'a stopped VM before a running one',
+    [...node('n'), ...node('n2', '750Mi'), ...vm('a', STOPPED), ...vm('b')],
+    [/^a moves: moves to node n2/, /^b moves: migrates live/],
+  ],
+  [
+    'a data disk in a hostPath volume without node affinity',
+    [...TWO, LOCAL_CLAIM[0]!, HOST_PATH, ...vm('db', { ...LOCAL_DISK, ...STOPPED }, LOCAL_DISK)],
+    [/^db blocks: .*spec.dataDisks.*only copy of .*PersistentVolumeClaim data/],
+  ],
+  ['a VM that starts', [...TWO, ...having({ phase: 'Starting' })], [/^db moves: migrates live/]],
+  ['a VM that has failed or is paused', [...TWO, ...having({ phase: 'Failed' })], [/^db blocks: .*is Failed/]],
+  ['a lost VM', [...TWO, ...having({ phase: 'Lost' })], [/^db blocks: .*is Lost/]],
+  [
+    'a VM that waits for Temporal',
+    [...TWO, ...having({ conditions: [{ type: 'DrainBlocked', status: 'True', reason: 'WaitingForTemporal' }] })],
+    [/^db blocks: .*Temporal is unavailable/],
   ],
   ['a kept disk', [LISTED, ...node('n', '8Gi', KEPT), ...node('n2')], [/1 moves: moves to node n2/]],
   ['a kept disk and no other node', [LISTED, ...node('n', '8Gi', KEPT)], [/1 blocks: .*No node can take/]],

@@ -135,9 +135,8 @@ async function stopErasureOfNamedDisks({ clusters }: VmPorts, vm: Vm): Promise<v
 /** The provider that creates the objects of an allocation. */
 function providerFor({ ports, connection, vm, instance }: StepContext, created: Allocation | undefined): VmProvider {
   if (created === undefined || !mayBorrowQuota(vm, instance, created)) return connection.provider;
-  const twin = created.isDiskOnly === vm.status.placement.isDiskOnly ? instance.pod : undefined;
   return connection.providerWith(
-    withQuotaLoans(connection.client, (event) => recordVmEvent(ports, vm, 'Normal', event), twin),
+    withQuotaLoans(connection.client, (event) => recordVmEvent(ports, vm, 'Normal', event), instance.pod),
   );
 }
 

@@ -105,8 +105,8 @@ export function observeCached(ports: VmPorts, vm: ComputeNode): VmObservation {
 function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): VmObservation {
   const { placement, migration } = vm.status;
   const canTell = instance.runtime !== undefined && instance.node === 'Ready';
-  const change =
-    canTell && !matchesSpec(vm, placement) ? placeChange(readChangeInput(ports, vm, placement)) : undefined;
+  const mayChange = placement.isDiskOnly || !matchesSpec(vm, placement);
+  const change = canTell && mayChange ? placeChange(readChangeInput(ports, vm, placement)) : undefined;
   return {
     ...instance,
     change,

@@ -15,7 +15,7 @@ import { networkModeOf } from './defaults.ts';
 import { explainUnschedulable } from './disks/claim-problems.ts';
 import { withSharing } from './disks/sharing.ts';
 import { emulatedDevicesOf } from './emulated-devices.ts';
-import { isStartHeld } from './migration/disk-only.ts';
+import { isStartHeld, needsSmallerPod, toDiskOnly } from './migration/disk-only.ts';
 import { ALLOCATION_ANNOTATION } from './names.ts';
 import type { Instance, PlacedVm, StoredVm } from './observation.ts';
 import { hasFirstAllocation, withMachine } from './old-formats.ts';
@@ -58,16 +58,14 @@ const asApplied = (vm: ComputeNode, machine: Machine): MachineSpec => ({
 });
 
 /** The fields of the spec that differ from an allocation. */
-export function listChangedFields(vm: ComputeNode, { machine, isDiskOnly }: Allocation): string[] {
+export function listChangedFields(vm: ComputeNode, { machine }: Allocation): string[] {
   if (machine === undefined) return [];
   const { spec } = vm;
   const networkMode = networkModeOf(vm);
   const wanted = Object.entries(
     describeMachine({ ...spec, ...spec.resources, ...emulatedDevicesOf(spec), networkMode }),
   );
-  const accepted = Object.values(
-    describeMachine({ networkMode, ...asApplied(vm, machine), ...(isDiskOnly && { memoryMiB: 0 }) }),
-  );
+  const accepted = Object.values(describeMachine({ networkMode, ...asApplied(vm, machine) }));
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
@@ -85,6 +83,9 @@ export function hashMachines(vm: ComputeNode): { template: string; stable: strin
 
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>
   listChangedFields(vm, allocation).length === 0;
+
+/** A VM that has only its disk takes no room until it is started, or its spec changes. */
+const wantsChange = (vm: PlacedVm, placement: Placement): boolean => !matchesSpec(vm, placement) || isStartHeld(vm);
 
 /** It leaves out `isShared`, which can be recorded after the pod was created. */
 export function allocationAnnotation(allocation: Allocation): string {
@@ -135,7 +136,8 @@ export function recordChange(vm: PlacedVm, instance: Instance, nowMs: number): C
   const isApplied = next !== undefined && pod?.spec.nodeName !== undefined && !isPodOutdated(vm, pod);
   const placement = withSharing(isApplied ? upcomingPlacement(vm) : withMachine(vm, pod), instance.claims);
   const settled = { placement, nextPlacement: undefined, refusedChange: undefined };
-  if (isApplied || matchesSpec(vm, placement)) return settled;
+  if (pod === undefined && needsSmallerPod(vm)) return { ...settled, placement: toDiskOnly(placement) };
+  if (isApplied || !wantsChange(vm, placement)) return settled;
   const attempt = { generation: vm.metadata.generation ?? 0, sequence: power.sequence };
   const isRefused = refusedChange?.generation === attempt.generation && refusedChange.sequence === attempt.sequence;
   // A start has no smaller machine to fall back on, so it keeps trying, unless a drain needs a pod for the disk.
@@ -161,9 +163,11 @@ function findRefusal(vm: PlacedVm, instance: Instance, nowMs: number): string | 
 }
 
 /** True if the change fits, and its allocation is not reserved yet. */
-export function needsReservation(vm: PlacedVm, { change }: Instance): boolean {
+export function needsReservation(vm: PlacedVm, { change, peer }: Instance): boolean {
   const { placement, nextPlacement, refusedChange } = vm.status;
-  if (change === undefined || 'reason' in change || refusedChange !== undefined || matchesSpec(vm, placement))
+  // The other side of a move goes first. Its pod takes quota, and a refused pod here would keep it from being released.
+  if (placement.isDiskOnly && peer?.node === 'Ready') return false;
+  if (change === undefined || 'reason' in change || refusedChange !== undefined || !wantsChange(vm, placement))
     return false;
   return nextPlacement === undefined || allocationAnnotation(nextPlacement) !== allocationAnnotation(change);
 }

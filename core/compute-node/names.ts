@@ -41,6 +41,8 @@ export const MOVER_NAMESPACE_LABEL = `${KEY_PREFIX}moves-disk-of-namespace`;
 export const HOLD_LABEL = `${KEY_PREFIX}node-hold`;
 /** On a node's hold pod: when a drain of the node began. */
 export const DRAINED_AT_ANNOTATION = `${KEY_PREFIX}drained-at`;
+/** On a node's hold pod: since when the node has each NoExecute taint, as JSON by key. `kubectl taint` sets no time. */
+export const TAINTED_AT_ANNOTATION = `${KEY_PREFIX}tainted-at`;
 /** On a ComputeNode whose `deletionPolicy` is known not to be the default of an earlier release. */
 export const POLICY_CHECKED_ANNOTATION = `${KEY_PREFIX}deletion-policy-checked`;
 /** "true" on the pods of the node agent DaemonSet. */

@@ -80,12 +80,9 @@ function explainBlockedChange(vm: PlacedVm, { change }: Instance): Cause | undef
   const { placement, nextPlacement, refusedChange } = vm.status;
   const fields = listChangedFields(vm, placement).join(', ');
   if (fields === '' || nextPlacement !== undefined) return undefined;
-  const subject = placement.isDiskOnly
-    ? 'A drain has moved only the disk, so a start may have to wait or move the VM again'
-    : `The change of ${fields} is not applied, and the VM stays as it is`;
   const blocked = ({ reason, message }: Cause): Cause => ({
     reason,
-    message: `${subject}. ${message}`,
+    message: `The change of ${fields} is not applied, and the VM stays as it is. ${message}`,
   });
   if (refusedChange !== undefined) return blocked({ reason: 'PodRefused', message: refusedChange.message });
   if (change === undefined)

@@ -39,9 +39,17 @@ export function findDrainDeadline(
   firstEvictionMs?: number,
 ): DrainDeadline | undefined {
   const cordonMs = maxDrainMs === undefined ? undefined : findCordonTimeMs(node);
-  if (maxDrainMs === undefined || cordonMs === undefined) return undefined;
-  const atMs = (firstEvictionMs ?? cordonMs) + maxDrainMs;
-  return { atMs, hasPassed: atMs <= nowMs };
+  return cordonMs === undefined ? undefined : deadlineAfter(firstEvictionMs ?? cordonMs, maxDrainMs, nowMs);
+}
+
+export function deadlineAfter(
+  startMs: number,
+  maxDrainMs: number | undefined,
+  nowMs: number,
+): DrainDeadline | undefined {
+  return maxDrainMs === undefined
+    ? undefined
+    : { atMs: startMs + maxDrainMs, hasPassed: startMs + maxDrainMs <= nowMs };
 }
 
 export const describeDrainDeadline = ({ atMs }: DrainDeadline): string =>

@@ -47,7 +47,7 @@ export const allocationSchema = z.object({
     .boolean()
     .optional()
     .describe(
-      'True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.',
+      'True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.',
     ),
   machine: machineSchema.optional().describe('The parts of the spec that need a new pod, as they were accepted.'),
   diskId: name.optional().describe('The directory of the root disk, if that is an existing node-local disk.'),

@@ -1482,7 +1482,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -1728,7 +1728,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -1973,7 +1973,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -2350,7 +2350,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -2599,7 +2599,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -3168,7 +3168,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -3483,7 +3483,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                             isDiskOnly:
-                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                               type: boolean
                             machine:
                               description: The parts of the spec that need a new pod, as they were accepted.

@@ -11,7 +11,7 @@ import { ClusterRegistry } from '../../activities/compute-node/clusters/registry
 import type { VmConfig, VmPorts } from '../../activities/compute-node/ports.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { findDrainDeadline } from '../../core/pods/drain-cap.ts';
+import { deadlineAfter } from '../../core/pods/drain-cap.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeDisks, computeNodes, type ResourceType } from '../../kubernetes/resource-types.ts';
@@ -76,8 +76,7 @@ export async function setUpComputeNodes(
     unreachableAfterMs: config.unreachableAfterMs,
     createClient: createMemberClient,
     onConnection({ cache }) {
-      cache.findDrainDeadline = (node, firstEvictionMs) =>
-        findDrainDeadline(node, maxDrainMs, nowMs(), firstEvictionMs);
+      cache.deadlineAfter = (startMs) => deadlineAfter(startMs, maxDrainMs, nowMs());
       changes.follow(cache);
     },
   });

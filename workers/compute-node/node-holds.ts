@@ -11,15 +11,15 @@ import {
 import { ensureCleanupPod } from '../../activities/compute-node/qemu/limit-ranges.ts';
 import { holdsDrain } from '../../core/compute-node/disks/moves.ts';
 import { hasNodeDisks, holdsNode } from '../../core/compute-node/migration/node-disks.ts';
-import { type HoldStep, isHolding, nextHoldStep } from '../../core/compute-node/migration/node-hold.ts';
+import { dateTaints, type HoldStep, isHolding, nextHoldStep } from '../../core/compute-node/migration/node-hold.ts';
 import { asPeer } from '../../core/compute-node/migration/peer.ts';
 import { hasMigrationBegun } from '../../core/compute-node/migration/record.ts';
-import { DRAINED_AT_ANNOTATION, PROTECTED_LABEL } from '../../core/compute-node/names.ts';
+import { DRAINED_AT_ANNOTATION, PROTECTED_LABEL, TAINTED_AT_ANNOTATION } from '../../core/compute-node/names.ts';
 import { isPlaced, type PlacedVm } from '../../core/compute-node/observation.ts';
 import { HOLD_ROLES, holdPodRef, renderHoldBudget, renderHoldPod } from '../../core/compute-node/pod/hold-pods.ts';
 import { isTerminal } from '../../core/pods/predicates.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Pod, Taint } from '../../crds/kubernetes.ts';
 import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { podDisruptionBudgets, pods } from '../../kubernetes/resource-types.ts';
@@ -47,12 +47,20 @@ function planHolds(ports: DiskPorts, { cluster, connection, disks }: ClusterDisk
   return [...new Set([...held, ...cache.listHeldNodes()])].flatMap((node) => {
     const isNeeded = held.has(node) || (seesAll && cache.runtimeOf(node) !== undefined ? false : undefined);
     const [hold, detector] = [cache.pods.get(holdPodRef(node, 'hold')), cache.pods.get(holdPodRef(node, 'detector'))];
-    const step = nextHoldStep({ ...cache.describeNode(node), isNeeded, hold, detector });
+    const step = nextHoldStep({
+      ...cache.describeNode(node),
+      isNeeded,
+      taints: listTaints(cache, node),
+      hold,
+      detector,
+    });
     if (step === undefined) return [];
     const settleMs = step === 'release' ? RELEASE_AFTER_MS : 0;
     return { name: `${cluster}/${node}/${step}`, settleMs, run: () => carryOut(ports, connection, node, step) };
   });
 }
+
+const listTaints = (cache: ClusterCache, node: string): Taint[] => cache.describeNode(node, []).drainingTaints ?? [];
 
 function canSeeAll(ports: DiskPorts, { storage }: ClusterCache): boolean {
   const served = ports.servedNamespaces?.filter((name) => ports.namespaces.get({ name }) !== undefined) ?? [undefined];
@@ -98,9 +106,15 @@ async function carryOut(
   }
   await ensure(client, podDisruptionBudgets, renderHoldBudget(node));
   if (step === 'create') return createPods(connection, node);
-  const annotations = { [DRAINED_AT_ANNOTATION]: step === 'reset' ? null : formatRfc3339(nowMs()) };
-  const metadata = { annotations, labels: { [PROTECTED_LABEL]: 'true' } };
-  return void (await client.patch(pods, hold, mergePatch(cache.pods.get(hold)?.metadata ?? {}, { metadata })));
+  const [stored, now] = [cache.pods.get(hold), formatRfc3339(nowMs())];
+  const metadata =
+    step === 'dateTaints'
+      ? { annotations: { [TAINTED_AT_ANNOTATION]: dateTaints(stored, listTaints(cache, node), now) ?? null } }
+      : {
+          annotations: { [DRAINED_AT_ANNOTATION]: step === 'reset' ? null : now },
+          labels: { [PROTECTED_LABEL]: 'true' },
+        };
+  return void (await client.patch(pods, hold, mergePatch(stored?.metadata ?? {}, { metadata })));
 }
 
 async function createPods({ client, cache }: ClusterConnection, node: string): Promise<Requeue> {

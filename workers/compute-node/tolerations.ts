@@ -6,7 +6,7 @@ import type { ClusterConnection } from '../../activities/compute-node/clusters/c
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { isHolding } from '../../core/compute-node/migration/node-hold.ts';
 import { INSTANCE_LABEL, PROTECTED_LABEL } from '../../core/compute-node/names.ts';
-import { outstaysTaint, planTolerations } from '../../core/compute-node/pod/evicting-taints.ts';
+import { outstaysTaint, ownTolerationsOf, planTolerations } from '../../core/compute-node/pod/evicting-taints.ts';
 import { holdPodRef } from '../../core/compute-node/pod/hold-pods.ts';
 import { isVmPod } from '../../core/compute-node/pod/own-pod.ts';
 import { TRIAL_POD } from '../../core/installation/temporal-pods.ts';
@@ -52,7 +52,8 @@ async function keepTemporal({ client }: VmPorts, { cache }: ClusterConnection, n
   const name = pod?.spec.nodeName;
   if (pod === undefined || name === undefined || !isActive(pod)) return { afterMs: TEMPORAL_INTERVAL_MS };
   const { uid } = pod.metadata;
-  const isNeeded = isHolding(cache.pods.get(holdPodRef(name, 'hold'))) && !cache.describeNode(name).isFenced;
+  const { isFenced, drainDeadline } = cache.describeNode(name, ownTolerationsOf(pod));
+  const isNeeded = isHolding(cache.pods.get(holdPodRef(name, 'hold'))) && !isFenced && !drainDeadline?.hasPassed;
   const labels = { [PROTECTED_LABEL]: isNeeded ? 'true' : null };
   if (isNeeded !== isHolding(pod))
     await client.patch(pods, pod.metadata, mergePatch({ uid }, { metadata: { labels } }));

@@ -1,7 +1,7 @@
 /** What the controller watches in one cluster that runs VMs. */
 
 import { reachesVolumeClaim } from '../../../core/compute-node/disks/resolve.ts';
-import { drainedAtOf } from '../../../core/compute-node/migration/node-hold.ts';
+import { drainedAtOf, taintDatesOf } from '../../../core/compute-node/migration/node-hold.ts';
 import {
   HOLD_LABEL,
   INSTANCE_LABEL,
@@ -17,13 +17,14 @@ import type { NodeFailure, NodeInventory } from '../../../core/compute-node/plac
 import { listDrainingTaints } from '../../../core/compute-node/pod/evicting-taints.ts';
 import { HOLD_ROLES, holdPodRef } from '../../../core/compute-node/pod/hold-pods.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
-import type { DrainDeadline } from '../../../core/pods/drain-cap.ts';
+import { type DrainDeadline, findCordonTimeMs } from '../../../core/pods/drain-cap.ts';
 import { isOneNode } from '../../../core/pods/node-pins.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
+import { parseTimestampMs } from '../../../core/util/timestamps.ts';
 import { REMOVAL_TAINTS } from '../../../core/well-known-keys.ts';
 import type { DisruptionBudget } from '../../../crds/gateway.ts';
-import type { KubernetesObject, Node, Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, Node, Pod, Taint } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { RESTIC_POD_INDEXES } from '../../restic/pods.ts';
 import { type CachedPod, trimPod } from './cached-pod.ts';
@@ -88,7 +89,7 @@ export class ClusterCache {
   readonly budgets = new ObjectStore<KubernetesObject & { spec?: object }>();
   readonly userBudgets = new ObjectStore<DisruptionBudget>();
   /** Set if the controller has `--max-drain-seconds`. */
-  findDrainDeadline = (_node: Node, _firstEvictionMs?: number): DrainDeadline | undefined => undefined;
+  deadlineAfter = (_startMs: number): DrainDeadline | undefined => undefined;
   /** A fencing operator may delete a Node right after its taint, before any workflow has observed that. */
   readonly #deletedOutOfService = new Set<string>();
 
@@ -123,7 +124,7 @@ export class ClusterCache {
       node: isNodeReady(node) ? 'Ready' : 'NotReady',
       isCordoned: isCordoned(node),
       isBeingRemoved: isBeingRemoved(node),
-      ...this.#describeDrain(node),
+      ...this.#describeDrain(node, drainingTaints),
       ...(drainingTaints.length > 0 && { isCordoned: true, isDrained: true, drainingTaints }),
       isFenced: isOutOfService(node),
       isOutOfService: isOutOfService(node),
@@ -133,15 +134,18 @@ export class ClusterCache {
   }
 
   /** The cap counts from the start of the drain. Without a hold pod, which the cap itself lets go, only the cordon is known. */
-  #describeDrain(node: Node): Pick<Instance, 'isDrained' | 'drainDeadline'> {
-    if (!isCordoned(node)) return {};
+  #describeDrain(node: Node, taints: readonly Taint[]): Pick<Instance, 'isDrained' | 'drainDeadline'> {
+    if (!isCordoned(node) && taints.length === 0) return {};
     const hold = this.pods.get(holdPodRef(node.metadata.name, 'hold'));
-    if (hold === undefined || isBeingRemoved(node)) {
-      const drainDeadline = this.findDrainDeadline(node);
-      return { isDrained: isBeingRemoved(node) || drainDeadline?.hasPassed, drainDeadline };
-    }
-    const drainedAt = drainedAtOf(hold);
-    return drainedAt ? { isDrained: true, drainDeadline: this.findDrainDeadline(node, Date.parse(drainedAt)) } : {};
+    const drainedMs = parseTimestampMs(isCordoned(node) ? drainedAtOf(hold) : undefined);
+    const countsFromCordon = hold === undefined || isBeingRemoved(node);
+    const starts = [
+      countsFromCordon ? (findCordonTimeMs(node) ?? Number.NaN) : drainedMs,
+      ...taints.map(({ key }) => parseTimestampMs(taintDatesOf(hold)[key])),
+    ].filter(Number.isFinite);
+    const drainDeadline = starts.length > 0 ? this.deadlineAfter(Math.min(...starts)) : undefined;
+    if (countsFromCordon) return { isDrained: isBeingRemoved(node) || drainDeadline?.hasPassed, drainDeadline };
+    return starts.length > 0 ? { isDrained: true, drainDeadline } : {};
   }
 
   listHeldNodes(): string[] {

@@ -14,6 +14,7 @@ import {
   type StoredVm,
 } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
+import { listBypassedTaints } from '../../../core/compute-node/pod/evicting-taints.ts';
 import { renderVmPod, userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
   imagePatch,
@@ -114,7 +115,7 @@ export class QemuProvider implements VmProvider {
       runtime,
       definition: toDefinition(vm, placement, instance),
       bypassesScheduler: bypassesScheduler(vm, instance),
-      drainingTaints: instance.drainingTaints,
+      drainingTaints: listBypassedTaints(instance),
     };
     await withLimitRanges(this.#client, vm.metadata.namespace ?? '', (limitRanges) =>
       ensure(this.#client, pods, withInitialMetadata(vm, renderVmPod({ ...input, limitRanges }), runtime)),

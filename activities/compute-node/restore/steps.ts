@@ -6,6 +6,7 @@ import { isNodeLocal, rootDiskOf } from '../../../core/compute-node/disks/disk.t
 import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
+import { NO_EXECUTE_TOLERATIONS } from '../../../core/compute-node/pod/evicting-taints.ts';
 import { affinityTo } from '../../../core/compute-node/pod/node-affinity.ts';
 import { userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
 import { failTask } from '../../../core/compute-node/restore/advance.ts';
@@ -94,7 +95,11 @@ async function startTask(context: StepContext, restore: Restore, { task, disks, 
     task: { ...task, id, ...locationOf(repository) },
     affinity: affinityTo(node),
     // The VM can leave a node only once it has its disks. Only the scheduler binds the claim of a stage.
-    tolerations: [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }, ...userTolerations(vm)],
+    tolerations: [
+      { key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' },
+      ...userTolerations(vm),
+      ...NO_EXECUTE_TOLERATIONS,
+    ],
     nodeName: isBeingRemoved && volumes.stage === undefined ? node : undefined,
   };
   await connection.restic.create(input, await readCredentials(ports.client, repository));

@@ -94,7 +94,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     'host-ports': () => checkHostPorts(context),
     paths: () => checkPaths(context),
     'config-cache': () => checkConfigCache(context),
-    'vm-drains': () => checkVmDrains(context),
+    'vm-drains': () => checkVmDrains(context, leader),
     backups: () => checkBackups(context),
     'argo-cd': () => checkArgoCd(context),
     'argo-cd-sync': () => checkArgoCdSync(context),

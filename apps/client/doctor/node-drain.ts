@@ -6,12 +6,13 @@ import { listWorlds } from '../../../core/pods/worlds.ts';
 import type { Node } from '../../../crds/kubernetes.ts';
 import { nodes, persistentVolumeClaims, persistentVolumes } from '../../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
+import { findLeader } from './controller.ts';
 import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, ok, orOk, runChecks, skipped, warning } from './findings.ts';
 import { argsOf, ignoreForbidden, listAll } from './resources.ts';
 import { checkServerDrains } from './server-drains.ts';
 import { listTemporalPods } from './temporal-pods.ts';
-import { checkSecondBudgets, describeOutcome } from './vm-drains.ts';
+import { checkCanMove, checkSecondBudgets, describeOutcome } from './vm-drains.ts';
 import { readConfiguration } from './webhook.ts';
 import { checkWorlds } from './worlds.ts';
 
@@ -28,7 +29,11 @@ export async function checkNodeDrain(context: DoctorContext, name: string): Prom
         ...(await checkSecondBudgets(context, name)),
       ];
     const { outcomes, unchecked } = await rehearsal;
-    return orOk([...outcomes.map(describeOutcome), ...unchecked.map(skipped)], 'No VM or kept disk has to leave');
+    const outage = await checkCanMove(context, outcomes, () => findLeader(context));
+    return orOk(
+      [...outage, ...outcomes.map(describeOutcome), ...unchecked.map(skipped)],
+      'No VM or kept disk has to leave',
+    );
   };
   if (node === undefined) {
     if (all !== undefined && !(await rehearsal)?.outcomes.length)

@@ -1,20 +1,42 @@
 import { expect, test } from 'vitest';
 import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { anObject, doctorContext, linesOf } from '../../../test/support/fixtures/doctor.ts';
+import { apiError } from '../../../test/support/fixtures/fake-cluster.ts';
 import { checkSecondBudgets, checkVmDrains } from './vm-drains.ts';
 
-async function check(effects: DrainOutcome['effect'][], unchecked: string[] = []) {
+const LEADER = Promise.resolve({ metadata: {} });
+
+async function check(
+  effects: DrainOutcome['effect'][],
+  unchecked: string[] = [],
+  leader: Promise<object | undefined> = LEADER,
+  objects: KubernetesObject[] = [],
+) {
   const outcomes = effects.map((effect, index) => {
     return { subject: anObject('ComputeNode', `db-${index}`), node: 'n', effect, message: 'Why' };
   });
-  return linesOf(await checkVmDrains({ ...doctorContext([]), rehearseDrains: async () => ({ outcomes, unchecked }) }));
+  const context = { ...doctorContext(objects), rehearseDrains: async () => ({ outcomes, unchecked }) };
+  return linesOf(await checkVmDrains(context, leader as never));
 }
 
 test('says nothing without VMs, and ok only if it has seen everything', async () => {
   expect(await check([])).toEqual([]);
   expect(await check(['moves', 'reboots'])).toEqual([expect.stringMatching(/^ok/)]);
   expect(await check(['unknown'], ['Not seen'])).toEqual(['skipped: Not seen']);
+});
+
+test('no move is promised without a controller and its Temporal', async () => {
+  const cutOff = Promise.resolve({ metadata: { annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: 'true' } } });
+  const withoutPod = [anObject('StatefulSet', 'operators/holdfast-temporal')];
+  const saying = (pattern: RegExp) => [expect.stringMatching(pattern)];
+  expect(await check(['moves'], [], Promise.resolve(undefined))).toEqual(saying(/^problem: .*no controller/));
+  expect(await check(['moves'], [], cutOff)).toEqual(saying(/^problem: .*Temporal is unavailable/));
+  expect(await check(['moves'], [], LEADER, withoutPod)).toEqual(saying(/^problem: .*Temporal is unavailable/));
+  expect(await check(['moves'], [], Promise.reject(apiError('forbidden')))).toEqual(saying(/^skipped/));
+  expect(await check([], [], cutOff)).toEqual([]);
 });
 
 test('names all VMs with the same cause in one warning', async () => {

@@ -2,27 +2,57 @@
 import { isUserBudgetOf } from '../../../core/compute-node/migration/budgets.ts';
 import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
 import { NAME_LABEL, PROTECTED_LABEL } from '../../../core/compute-node/names.ts';
+import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { printable } from '../../../core/util/printable.ts';
+import { WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { DisruptionBudget } from '../../../crds/gateway.ts';
-import { podDisruptionBudgets, pods } from '../../../kubernetes/resource-types.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { type Lease, podDisruptionBudgets, pods } from '../../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, listSome, ok, problem, skipped, warning } from './findings.ts';
 import { argsOf, listAll } from './resources.ts';
+import { findTemporalServer, listTemporalPods } from './temporal-pods.ts';
 
 const MOVE_FIRST = 'If the node will not return, remove the setting Stay, or back the disk up first.';
 
 /** A cluster without VMs has no finding. No list is cut off, because any one VM stops the replacement of a pool. */
-export async function checkVmDrains({ rehearseDrains }: DoctorContext): Promise<Finding[]> {
-  const { outcomes, unchecked } = await rehearseDrains({});
+export async function checkVmDrains(context: DoctorContext, leader: Promise<Lease | undefined>): Promise<Finding[]> {
+  const { outcomes, unchecked } = await context.rehearseDrains({});
   const troubled = outcomes.filter(({ effect }) => effect === 'blocks' || effect === 'stays');
   const warnings = [...Map.groupBy(troubled, ({ node, effect, message }) => node + effect + message).values()].map(
     (group) => describeTrouble(group, warning),
   );
-  const findings = [...warnings, ...unchecked.map(skipped)];
+  const findings = [...(await checkCanMove(context, outcomes, () => leader)), ...warnings, ...unchecked.map(skipped)];
   return findings.length > 0 || outcomes.length === 0
     ? findings
     : [ok('Each node can be drained of its VMs and disks')];
 }
+
+/** The rehearsal assumes a controller and its Temporal. Reports if a move is due and either is missing. */
+export async function checkCanMove(
+  context: DoctorContext,
+  outcomes: DrainOutcome[],
+  findLeader: () => Promise<Lease | undefined>,
+): Promise<Finding[]> {
+  if (outcomes.every(({ effect }) => effect === 'stays')) return [];
+  const cannot = (why: string) => [
+    problem(`No VM or disk can leave a node, because ${why}`, 'Restore it. If it needs a drained node, uncordon that.'),
+  ];
+  try {
+    const leader = await findLeader();
+    if (leader === undefined) return cannot('no controller is running');
+    // The leader takes a while to notice.
+    const isDown = (await findTemporalServer(context)) && !(await listTemporalPods(context)).some(isServing);
+    const isReported = leader.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true';
+    return isDown || isReported ? cannot('Temporal is unavailable') : [];
+  } catch (error) {
+    if (!isApiError(error, 'forbidden')) throw error;
+    return [skipped('You may not check that the controller and Temporal run, which every move needs')];
+  }
+}
+
+const isServing = (pod: Pod): boolean => isReady(pod) && !isTerminating(pod);
 
 /** All outcomes have the same node, effect and message. */
 function describeTrouble(outcomes: DrainOutcome[], ifBlocked: typeof warning): Finding {

@@ -3,6 +3,7 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm, Pod } from '../../../crds/kubernetes.ts';
+import { isOneNode } from '../../pods/node-pins.ts';
 import { rootStorageOf } from '../defaults.ts';
 import { otherSideOf } from '../migration/record.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
@@ -170,4 +171,10 @@ export function listMountedDisks({ metadata: { namespace = '' }, spec }: Pod): s
     const [diskId, ...rest] = hostPath?.path.split(`${DISK_ROOT}/`)[1]?.split('/') ?? [];
     return diskId && rest.length === 0 ? diskKey({ diskId }) : [];
   });
+}
+
+/** Whether the data of a claim that was used on this node is only there. A hostPath volume is shared only if its node affinity says so. */
+export function isLocalTo({ nodeTerms, isHostPath }: VolumeClaim, node: string): boolean {
+  const [term, ...others] = nodeTerms ?? [];
+  return term === undefined ? isHostPath === true : others.length === 0 && isOneNode(term, node);
 }

@@ -20,7 +20,9 @@ import {
   describeHolder,
   type FindHolder,
   hasNoDiskYet,
+  isLocalTo,
   isNodeLocal,
+  listDisksOf,
   rootDiskOf,
   type VolumeClaim,
 } from './disk.ts';
@@ -74,7 +76,7 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
     const { volumeMode, isShared } = claim;
     const size = volumeMode === 'Filesystem' && { sizeMiB: attachedSizeMiB(claim, placement?.machine?.dataDisks) };
     resolved.dataDisks.push({ name, claimName, volumeMode, ...size, isShared });
-    resolved.found.push(foundClaim(field, claim));
+    resolved.found.push(foundClaim(context, field, claim));
   }
   return resolved;
 }
@@ -161,7 +163,7 @@ function resolveRootClaim(context: Context, field: string, claimName: string): R
       reason: 'InvalidClaim',
       message: `${field}: PersistentVolumeClaim ${claimName} is a block volume, but a root disk needs a file system for the VM's state`,
     };
-  return { root: { claimName }, owner: claim.owner, found: [foundClaim(field, claim)] };
+  return { root: { claimName }, owner: claim.owner, found: [foundClaim(context, field, claim)] };
 }
 
 function resolveClaim(context: Context, field: string, claimName: string): VolumeClaim | DiskRejection {
@@ -204,10 +206,15 @@ type NodeIdentity = Pick<NodeInventory, 'name' | 'labels'>;
 export const reachesVolumeClaim = ({ nodeTerms }: Pick<VolumeClaim, 'nodeTerms'>, node: NodeIdentity): boolean =>
   nodeTerms?.some((term) => matchesTerm(term, node)) ?? true;
 
-const foundClaim = (field: string, claim: VolumeClaim): Found => ({
-  field,
-  reaches: (node) => reachesVolumeClaim(claim, node),
-});
+function foundClaim({ vm, isMigrating }: Context, field: string, claim: VolumeClaim): Found {
+  const source = isMigrating ? vm.status?.placement : undefined;
+  // Any node would mount a hostPath volume without node affinity, and find it empty.
+  const staysBehind =
+    source !== undefined &&
+    listDisksOf(vm).some(({ claimName }) => claimName === claim.name) &&
+    isLocalTo(claim, source.node);
+  return { field, reaches: (node) => !staysBehind && reachesVolumeClaim(claim, node) };
+}
 
 /** `Gt` and `Lt` are left to kube-scheduler. */
 function matchesTerm({ matchExpressions = [], matchFields }: NodeSelectorTerm, node: NodeIdentity): boolean {

@@ -1,13 +1,15 @@
 /**
  * A stopped VM whose disk has left a node without its memory and CPUs. Its pod is too small for the guest, so a start is
- * held back until the VM has its size again: in a new pod on the same node, as after a resize, or by a move to another.
+ * held back until the VM has its size again: in a new pod on the same node, as after a resize, if need be
+ * after another move of the disk.
  */
-import type { Allocation, Machine } from '../../../crds/compute/allocation.ts';
+import type { Allocation, Machine, Placement } from '../../../crds/compute/allocation.ts';
 import type { Power } from '../../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../../crds/compute/migration.ts';
 import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
+import { podMemoryMiB } from '../overhead.ts';
 import { activeMigration, beginMigration, hasMigrationBegun, msInPhase } from './record.ts';
 
 type Size = Pick<Machine, 'vcpus' | 'memoryMiB'>;
@@ -19,6 +21,18 @@ const RETRY_DELAY_MS = 60_000;
 /** The size of the guest that an allocation's pod has room for. */
 export const guestSizeOf = ({ isDiskOnly, machine }: Allocation): Size | undefined =>
   isDiskOnly ? DISK_ONLY_SIZE : machine;
+
+/** A drain needs a pod beside the disk of a stopped VM. If the whole one is refused, a small one may borrow quota. */
+export const needsSmallerPod = (vm: PlacedVm): boolean =>
+  vm.status.stepError?.step === 'createVmPod' &&
+  vm.status.power.state === 'Stopped' &&
+  !vm.status.placement.isDiskOnly &&
+  activeMigration(vm)?.cause === 'Cordon';
+
+export function toDiskOnly({ numaNode: _numaNode, pinnedCPUs: _pinnedCPUs, ...placement }: Placement): Placement {
+  const cpuMillis = Math.ceil(placement.cpuMillis / (placement.machine?.vcpus ?? 1));
+  return { ...placement, isDiskOnly: true, cpuMillis, memoryMiB: podMemoryMiB(DISK_ONLY_SIZE) };
+}
 
 /** `status.power` as the VM's pod may know it. The sequence of a start is kept for the pod that can carry it out. */
 export function deliverablePower({ status: { power, placement } }: Vm): Power {

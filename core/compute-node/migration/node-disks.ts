@@ -1,7 +1,6 @@
 /** The disks that exist only on a VM's node, and so would be lost if a drain is followed by the node's removal. */
 
-import { isOneNode } from '../../pods/node-pins.ts';
-import { hasNoDiskYet, listDisksOf, pointsAtAnotherVmsDisk, rootDiskOf } from '../disks/disk.ts';
+import { hasNoDiskYet, isLocalTo, listDisksOf, pointsAtAnotherVmsDisk, rootDiskOf } from '../disks/disk.ts';
 import { PROTECTED_LABEL } from '../names.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
 import { isHalted } from '../restore/recover.ts';
@@ -17,8 +16,8 @@ export function isMeantToBeOff(vm: Vm, { agent }: Pick<Instance, 'agent'>): bool
 }
 
 function isVolumeOnNode({ status }: PlacedVm, { claims }: Pick<Instance, 'claims'>, claimName: string): boolean {
-  const [term, ...others] = claims?.find(({ name }) => name === claimName)?.nodeTerms ?? [];
-  return term !== undefined && others.length === 0 && isOneNode(term, status.placement.node);
+  const claim = claims?.find(({ name }) => name === claimName);
+  return claim !== undefined && isLocalTo(claim, status.placement.node);
 }
 
 /** A migration copies only the root disk with the files beside it, and not if that is in the user's own claim. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { DRAINED_AT_ANNOTATION } from '../names.ts';
+import { DRAINED_AT_ANNOTATION, TAINTED_AT_ANNOTATION } from '../names.ts';
 import { type HoldRole, renderHoldPod } from '../pod/hold-pods.ts';
-import { type HoldStep, type NodeHold, nextHoldStep } from './node-hold.ts';
+import { dateTaints, type HoldStep, type NodeHold, nextHoldStep } from './node-hold.ts';
 
 const TIME = '2026-01-01T00:00:00Z';
 
@@ -14,6 +14,8 @@ function pod(role: HoldRole, metadata: object = {}, phase = 'Running'): Pod {
 const NONE = { hold: undefined, detector: undefined };
 const CORDONED = { isCordoned: true };
 const DRAINED = { hold: pod('hold', { annotations: { [DRAINED_AT_ANNOTATION]: TIME } }), detector: undefined };
+const taint = (key: string) => ({ key, effect: 'NoExecute' });
+const DATED = pod('hold', { annotations: { [TAINTED_AT_ANNOTATION]: JSON.stringify({ pool: TIME }) } });
 const CAPPED = { ...CORDONED, drainDeadline: { atMs: 0, hasPassed: true } };
 
 test.each<[string, Partial<NodeHold>, HoldStep | undefined]>([
@@ -26,6 +28,9 @@ test.each<[string, Partial<NodeHold>, HoldStep | undefined]>([
   ['cannot tell, and has the pods', { isNeeded: undefined }, undefined],
   ['cannot tell, and has none', { isNeeded: undefined, ...NONE }, undefined],
   ['is fenced', { isFenced: true }, 'release'],
+  ['gets a taint', { taints: [taint('pool')] }, 'dateTaints'],
+  ['has its taint dated', { taints: [taint('pool')], hold: DATED }, undefined],
+  ['has lost its taint', { hold: DATED }, 'dateTaints'],
   ['is only cordoned', CORDONED, undefined],
   ['is cordoned, with a failed detector', { ...CORDONED, detector: pod('detector', {}, 'Failed') }, undefined],
   ['is losing its detector', { ...CORDONED, detector: pod('detector', { deletionTimestamp: TIME }) }, 'recordDrain'],
@@ -38,4 +43,8 @@ test.each<[string, Partial<NodeHold>, HoldStep | undefined]>([
   ['has lost its hold after the cap on drains', { ...CAPPED, ...NONE }, undefined],
 ])('the next step of a node that %s', (_, changes, step) => {
   expect(nextHoldStep({ isNeeded: true, hold: pod('hold'), detector: pod('detector'), ...changes })).toBe(step);
+});
+
+test('each taint has a date of its own', () => {
+  expect(JSON.parse(dateTaints(DATED, ['pool', 'new'].map(taint), 'now')!)).toEqual({ pool: TIME, new: 'now' });
 });

@@ -10,16 +10,19 @@ import { mayBorrowQuota, quotaUsageOf, raisedLimits } from './quota-loan.ts';
 const sized = (memoryMiB: number, vcpus = 1) => ({ machine: { vcpus, memoryMiB } });
 
 test.for([
-  ['Cordon', {}, true],
-  ['Cordon', { isDiskOnly: true }, true],
-  ['Cordon', sized(129), false],
-  ['Cordon', sized(128, 2), false],
-  ['Command', {}, false],
-  ['Start', {}, false],
-] as const)('a move for a %s to %j: %s', ([cause, target, expected]) => {
+  ['Cordon', 'Live', {}, true],
+  ['Cordon', 'Restart', sized(129), false],
+  ['Cordon', 'Restart', sized(128, 2), false],
+  ['Cordon', 'Stopped', { isDiskOnly: true }, true],
+  ['Cordon', 'Stopped', {}, false],
+  ['Cordon', undefined, {}, false],
+  ['Command', 'Live', {}, false],
+  ['Start', 'Stopped', {}, false],
+  ['Start', 'Stopped', { isDiskOnly: true }, true],
+] as const)('a move for a %s in mode %s to %j: %s', ([cause, mode, target, expected]) => {
   const { vm, instance } = scenario({ instance: { isCordoned: true } });
   const peer = { ...vm.status.placement, node: 'n2', ...target };
-  vm.status.migration = migrationRecord({ cause, phase: 'Preparing', sourceNode: 'n', peer });
+  vm.status.migration = migrationRecord({ cause, mode, phase: 'Preparing', sourceNode: 'n', peer });
   expect(mayBorrowQuota(vm, instance, peer)).toBe(expected);
 });
 
@@ -40,9 +43,9 @@ test.for([
 test('only the limits that refuse the pod rise, by what it lacks with the sidecar of its twin', () => {
   const podOf = (...sizes: string[]): Pod => ({
     metadata: { name: 'p' },
-    spec: { containers: sizes.map((memory) => ({ name: memory, resources: { requests: { memory } } })) },
+    spec: { containers: sizes.map((memory, index) => ({ name: `c${index}`, resources: { requests: { memory } } })) },
   });
-  const usage = quotaUsageOf({ group: '', plural: 'pods' }, podOf('400Mi'), podOf('400Mi', '50Mi'));
+  const usage = quotaUsageOf({ group: '', plural: 'pods' }, podOf('400Mi'), podOf('8Gi', '50Mi'));
   const hard = { 'requests.memory': '600Mi', memory: '1Gi', pods: '1', secrets: '0' };
   const used = { 'requests.memory': '450Mi', memory: '450Mi', pods: '1', secrets: '1' };
   expect(raisedLimits({ metadata: { name: 'q' }, status: { hard, used } }, usage)).toEqual({

@@ -1,6 +1,12 @@
 /** A project's ResourceQuota must not stop the maintenance of a node. Decides who may exceed it, and by how much. */
 import type { Allocation } from '../../../crds/compute/allocation.ts';
-import type { KubernetesObject, PersistentVolumeClaim, Pod, ResourceQuota } from '../../../crds/kubernetes.ts';
+import type {
+  Container,
+  KubernetesObject,
+  PersistentVolumeClaim,
+  Pod,
+  ResourceQuota,
+} from '../../../crds/kubernetes.ts';
 import { isMover } from '../disks/mover.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { podTotal, toNanos } from '../placement/requests.ts';
@@ -12,7 +18,10 @@ export type QuotaUsage = Record<string, bigint>;
 
 const ONE = toNanos(1);
 
-/** Only an administrator can cordon a node, and only a pod that is no larger than the one it replaces gets a loan. */
+/**
+ * Only an administrator can cordon a node, and only a cordon leaves a VM with just its disk. A pod that can run a guest
+ * gets a loan only in place of one that does, and that is no smaller.
+ */
 export function mayBorrowQuota(vm: PlacedVm, { isCordoned }: Instance, created: Allocation): boolean {
   const { placement } = vm.status;
   const migration = activeMigration(vm);
@@ -20,13 +29,17 @@ export function mayBorrowQuota(vm: PlacedVm, { isCordoned }: Instance, created: 
     const size = guestSizeOf(created);
     return size !== undefined && limit !== undefined && size.vcpus <= limit.vcpus && size.memoryMiB <= limit.memoryMiB;
   };
+  if (migration?.cause === 'Cordon' && (migration.mode === 'Live' || migration.mode === 'Restart')) {
+    const other = otherSideOf(migration);
+    return fitsIn(guestSizeOf(other?.node === migration.sourceNode ? other : placement));
+  }
   // Whoever writes ComputeNodes can make one look like a mover.
-  if (migration?.cause !== 'Cordon') return isMover(vm) && isCordoned === true && fitsIn(DISK_ONLY_SIZE);
-  const other = otherSideOf(migration);
-  return fitsIn(guestSizeOf(other?.node === migration.sourceNode ? other : placement));
+  const isForDrain =
+    migration?.cause === 'Cordon' || migration?.cause === 'Start' || (isMover(vm) && isCordoned === true);
+  return isForDrain && fitsIn(DISK_ONLY_SIZE);
 }
 
-/** What Kubernetes charges for a new object. `twin` is a stored pod like it, which shows what admission adds. */
+/** What Kubernetes charges for a new object. `twin` is a stored pod of the same VM, which shows what admission adds. */
 export function quotaUsageOf(
   { group, plural }: { group: string; plural: string },
   object: KubernetesObject,
@@ -34,7 +47,7 @@ export function quotaUsageOf(
 ): QuotaUsage {
   if (group !== '') return { [`count/${plural}.${group}`]: ONE };
   const counts = { [plural]: ONE, [`count/${plural}`]: ONE };
-  if (plural === 'pods') return { ...counts, ...podUsage([object as Pod, twin ?? []].flat()) };
+  if (plural === 'pods') return { ...counts, ...podUsage(withAdmitted(object as Pod, twin)) };
   if (plural !== 'persistentvolumeclaims') return counts;
   const { resources, storageClassName } = (object as PersistentVolumeClaim).spec ?? {};
   const size = toNanos(resources?.requests?.storage);
@@ -42,16 +55,23 @@ export function quotaUsageOf(
   return { ...counts, 'requests.storage': size, [`${ofClass}/requests.storage`]: size, [`${ofClass}/${plural}`]: ONE };
 }
 
-function podUsage(pods: Pod[]): QuotaUsage {
+function withAdmitted(pod: Pod, twin: Pod | undefined): Pod {
+  const merge = (own: Container[] = [], stored: Container[] = []): Container[] => [
+    ...stored.filter(({ name }) => !own.some((each) => each.name === name)),
+    ...own,
+  ];
+  const containers = merge(pod.spec.containers, twin?.spec.containers);
+  const initContainers = merge(pod.spec.initContainers, twin?.spec.initContainers);
+  return { ...pod, spec: { ...pod.spec, overhead: twin?.spec.overhead, containers, initContainers } };
+}
+
+function podUsage(pod: Pod): QuotaUsage {
   const usage: QuotaUsage = {};
-  for (const pod of pods)
-    for (const { resources } of [...(pod.spec.initContainers ?? []), ...pod.spec.containers])
-      for (const list of ['requests', 'limits'] as const)
-        for (const name of Object.keys((resources as Record<string, object> | undefined)?.[list] ?? {})) {
-          const total = podTotal(pod, list, name);
-          for (const key of [`${list}.${name}`, ...(list === 'requests' ? [name] : [])])
-            if (total > (usage[key] ?? 0n)) usage[key] = total;
-        }
+  for (const { resources } of [...(pod.spec.initContainers ?? []), ...pod.spec.containers])
+    for (const list of ['requests', 'limits'] as const)
+      for (const name of Object.keys((resources as Record<string, object> | undefined)?.[list] ?? {}))
+        for (const key of [`${list}.${name}`, ...(list === 'requests' ? [name] : [])])
+          usage[key] = podTotal(pod, list, name);
   return usage;
 }
 

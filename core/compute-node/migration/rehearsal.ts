@@ -4,10 +4,17 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration, MigrationMode } from '../../../crds/compute/migration.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
+import { findCondition } from '../../util/conditions.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { PlacementInput } from '../placement/types.ts';
 import type { PowerStatus } from '../protocol.ts';
-import { explainBlockedDrain, explainDisksLeftOnNode, followCordon } from './cordon.ts';
+import {
+  explainBlockedDrain,
+  explainDisksLeftOnNode,
+  followCordon,
+  TEMPORAL_IS_DOWN,
+  WAITING_FOR_TEMPORAL,
+} from './cordon.ts';
 import { deliverablePower } from './disk-only.ts';
 import { findLiveBlocker, findObstacle } from './eligibility.ts';
 import { describeNodeDisks } from './node-disks.ts';
@@ -66,8 +73,15 @@ export function rehearseDrain(
   nowMs: number,
   around?: Surroundings,
 ): Rehearsal | undefined {
+  const { phase, power, conditions } = stored.status;
+  const drainBlocked = findCondition(conditions, 'DrainBlocked');
+  if (drainBlocked?.reason === WAITING_FOR_TEMPORAL) return { effect: 'blocks', message: TEMPORAL_IS_DOWN };
   const isSettled = observed.agent?.state === 'running' || observed.agent?.state === 'stopped';
-  const instance = { ...(isSettled ? observed : assumeSettled(stored, observed)), isCordoned: true, isDrained: true };
+  // A paused VM is Failed too. A stopped one without a pod gets one for the move.
+  const getsPod = power.state === 'Stopped' && observed.pod === undefined;
+  const isStuck = !isSettled && !getsPod && (phase === 'Failed' || phase === 'Lost' || phase === 'Unknown');
+  const expected = isSettled || isStuck ? observed : assumeSettled(stored, observed);
+  const instance = { ...expected, isCordoned: true, isDrained: true };
   const withMigration = (migration: Migration | undefined): PlacedVm => ({
     ...stored,
     status: { ...stored.status, migration, stepError: undefined },
@@ -89,7 +103,7 @@ export function rehearseDrain(
   if (around === undefined) return UNKNOWN;
   const waitsFor = ({ reason, message }: Cause) => blocked(withMigration({ ...migration, reason, message }));
   const obstacle = findObstacle(vm, instance);
-  if (obstacle?.isLasting || (obstacle && instance.runtime === undefined)) return waitsFor(obstacle);
+  if (obstacle?.isLasting || (obstacle && (isStuck || instance.runtime === undefined))) return waitsFor(obstacle);
   const target = placeTarget(vm, instance, migration, (attempt) => ({
     ...around.readInput(attempt),
     migration: { ...attempt.constraints, ignoresLimit: true },
@@ -114,8 +128,7 @@ function describeMove(
 ): Rehearsal {
   const to = `to node ${target.node}`;
   if (mode === 'Live') return { effect: 'moves', message: `migrates live ${to}` };
-  if (mode === 'Stopped')
-    return { effect: 'moves', message: `moves ${to}${target.isDiskOnly ? ', which has no room to start it' : ''}` };
+  if (mode === 'Stopped') return { effect: 'moves', message: `moves ${to}` };
   const turn = budgets.length > 0 ? `, once PodDisruptionBudget ${budgets.join(', ')} allows` : '';
   const why = notLive?.message ?? 'No node can take it live';
   return { effect: 'reboots', message: `moves ${to} with a reboot${turn}. ${why}` };

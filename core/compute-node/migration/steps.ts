@@ -6,6 +6,7 @@ import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { CORDON_TAINT } from '../../well-known-keys.ts';
 import { isMover } from '../disks/mover.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
+import { listBypassedTaints } from '../pod/evicting-taints.ts';
 import { awaitsRecovery, isTooYoungToReplace } from '../pod-replacement.ts';
 import { metadataPatch } from '../pod-updates.ts';
 import { restoreStateOf } from '../restore/state.ts';
@@ -78,7 +79,7 @@ export const isBlockedByCordon = (vm: PlacedVm, instance: Instance): boolean =>
   bypassesScheduler(vm, instance) ||
   (instance.isCordoned === true &&
     needsPodDespiteCordon(vm) &&
-    ![{ key: CORDON_TAINT, effect: 'NoSchedule' }, ...(instance.drainingTaints ?? [])].every((taint) =>
+    ![{ key: CORDON_TAINT, effect: 'NoSchedule' }, ...listBypassedTaints(instance)].every((taint) =>
       tolerates(instance.pod?.spec.tolerations, taint),
     ));
 

@@ -26,7 +26,7 @@ function moving(from: string, to: string, memoryMiB = 0) {
   return vm;
 }
 
-type Situation = { others?: object[]; failures?: number; cause?: 'Command' | 'Cordon'; more?: object[] };
+type Situation = { others?: object[]; failures?: number; cause?: 'Command' | 'Cordon' | 'Start'; more?: object[] };
 
 function choose(
   strategy: string,
@@ -106,7 +106,14 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
   ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
   ['a node, with a shared data disk', ['LiveOrRestart', {}, SHARED_DISK], 'Live to n2'],
   ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],
-  ['a node with room, when stopped', ['Live', {}, DRAINED_OFF], 'Stopped to n2 with 128 MiB'],
+  ['a node with room, when stopped', ['Live', {}, DRAINED_OFF], 'Stopped to n2 with only its disk'],
+  ['a full node or a free one', ['Live', FULL, { ...DRAINED_OFF, more: [node('n3')] }], 'Stopped to n3'],
+  ['a node with room, for a start', ['Restart', {}, { ...DRAINED_OFF, cause: 'Start' }], 'n2 with only its disk'],
+  [
+    'a full node, for a start',
+    ['Restart', FULL, { ...DRAINED_OFF, cause: 'Start' }],
+    /insufficient memory.*\(38\d MiB/,
+  ],
   ['a full node, when stopped', ['Live', FULL, DRAINED_OFF], 'Stopped to n2 with only its disk'],
   ['a full node or a small one', ['Live', SMALL, { ...DRAINED_OFF, more: [node('n3', FULL)] }], 'Stopped to n3'],
   ['a full node, by command', ['Live', FULL, { ...DRAINED_OFF, cause: 'Command' }], /insufficient memory/],

@@ -35,10 +35,12 @@ function listAttempts(
   const rebooting = (mode: MigrationMode): MigrationAttempt[] =>
     [...new Set(machines)].map((each) => ({ mode, vm: each, constraints: { sourceNode } }));
   if (instance.agent?.state !== 'running') {
-    if (cause !== 'Cordon') return rebooting('Stopped');
-    const disk: MigrationAttempt = { mode: 'Stopped', vm: unchanged, constraints: { sourceNode, isDiskOnly: true } };
-    // A VM that has only its disk grows after the move, where a quota that refuses it holds up no drain.
-    return vm.status.placement.isDiskOnly ? [disk] : [...rebooting('Stopped'), disk];
+    if (cause === 'Command') return rebooting('Stopped');
+    // The disk takes no room from running VMs and may borrow quota. The VM grows on the new node, under its own quota.
+    const needsRoom = cause === 'Start';
+    return [
+      { mode: 'Stopped', vm: needsRoom ? vm : unchanged, constraints: { sourceNode, isDiskOnly: true, needsRoom } },
+    ];
   }
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');

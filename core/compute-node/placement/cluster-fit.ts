@@ -32,7 +32,8 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
       .map(({ name, cpuSupport }) => ({ name, message: findCpuProblem(vm.spec.cpuModel, cpuSupport) ?? '' }));
     // The owner of the VM can correct its model, but cannot repair a node.
     const failures = cpuFailures.length > 0 ? cpuFailures : [...bridgeFailures, ...(cluster.agentFailures ?? [])];
-    return { reason: 'NoCapacity', message: withNodeFailure(explainNoNode(rejections, request), vm, failures) };
+    const needed = input.migration?.needsRoom ? input.wholeRequest : request;
+    return { reason: 'NoCapacity', message: withNodeFailure(explainNoNode(rejections, needed), vm, failures) };
   }
 
   const oldestFirst = vm.status?.failedNodes?.toReversed() ?? [];

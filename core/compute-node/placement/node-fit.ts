@@ -47,9 +47,11 @@ export function fitNode(input: FitInput, node: NodeInventory): Fit[] | NodeRejec
   const fits = fitRequest(input, node);
   if (typeof fits === 'string') return fits;
   const whole = { ...input, request: input.wholeRequest };
+  const guestFits = fitGuest(whole, node);
+  if (migration.needsRoom && typeof guestFits === 'string') return guestFits;
   const emptied = { ...node, otherPods: { cpuMillis: 0, memoryMiB: 0, pods: 0 } };
   const alone = { ...whole, reservations: { ...reservations, byNode: new Map(), boundByNode: new Map() } };
-  const startRank = [fitGuest(whole, node), fitGuest(alone, emptied)].filter((each) => typeof each === 'string').length;
+  const startRank = [guestFits, fitGuest(alone, emptied)].filter((each) => typeof each === 'string').length;
   return [{ ...fits, startRank }];
 }
 

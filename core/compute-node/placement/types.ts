@@ -82,6 +82,8 @@ export interface MigrationConstraints {
   sameCpu?: NodeCpu;
   /** Reserves only what a copy of the disk needs, as near to room for the whole VM as possible. */
   isDiskOnly?: boolean;
+  /** With `isDiskOnly`: the whole VM must fit now, although that room is not reserved. */
+  needsRoom?: boolean;
   /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
   /** The nodes whose own storage has a backup of the VM. Others are preferred. */

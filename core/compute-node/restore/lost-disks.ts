@@ -3,25 +3,17 @@ import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { Cause } from '../../cause.ts';
-import { isOneNode } from '../../pods/node-pins.ts';
 import { findNewestGoodBackup, isGoodBackup } from '../../restic/listed.ts';
 import { isPlacedDiskExcluded } from '../backup/disks.ts';
-import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
+import { isLocalTo, isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import type { Instance, StoredVm } from '../observation.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 
-/**
- * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume is shared only
- * if its node affinity says so.
- */
-function isLost(claim: VolumeClaim | undefined, node: string): boolean {
-  if (claim === undefined || claim.isTerminating || claim.capacityMiB === undefined) return true;
-  const [term, ...others] = claim.nodeTerms ?? [];
-  if (term === undefined) return claim.isHostPath === true;
-  return others.length === 0 && isOneNode(term, node);
-}
+/** A claim that is no longer bound was deleted and created again, and is empty. */
+const isLost = (claim: VolumeClaim | undefined, node: string): boolean =>
+  claim === undefined || claim.isTerminating || claim.capacityMiB === undefined || isLocalTo(claim, node);
 
 /** The disks of the placement that `vm.spec` still has, under the names that it gives them. */
 function listWantedDisks(vm: StoredVm): RestoredDisk[] {

@@ -8328,7 +8328,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -8574,7 +8574,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -8819,7 +8819,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                       type: boolean
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
@@ -9196,7 +9196,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -9445,7 +9445,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -10014,7 +10014,7 @@ spec:
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                           type: boolean
                         machine:
                           description: The parts of the spec that need a new pod, as they were accepted.
@@ -10329,7 +10329,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                             isDiskOnly:
-                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back before it starts.
+                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
                               type: boolean
                             machine:
                               description: The parts of the spec that need a new pod, as they were accepted.

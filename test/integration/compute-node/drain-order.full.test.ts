@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { taintDatesOf } from '../../../core/compute-node/migration/node-hold.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import { planTolerations } from '../../../core/compute-node/pod/evicting-taints.ts';
 import { holdPodRef } from '../../../core/compute-node/pod/hold-pods.ts';
@@ -181,6 +182,8 @@ test('a NoExecute taint moves a VM, and then takes Temporal', async () => {
   await plane.kubectl('taint', 'node', 'node-1', 'maintenance:NoExecute');
   await plane.whenStatus('db', { phase: 'Running', ...blocked(expect.any(String), 'taint maintenance') });
   expect(await findPod(TEMPORAL)).toSatisfy((pod) => pod.metadata.uid === temporal?.metadata.uid && isActive(pod));
+  const readDates = async () => taintDatesOf(await findPod(holdPodRef('node-1', 'hold')));
+  await expect.poll(readDates).toEqual({ maintenance: expect.any(String) });
   await plane.kubectl('uncordon', 'node-2');
   await plane.whenStatus('db', { ...movedTo('node-2'), migration: { phase: 'Completed', mode: 'Live' } });
   await whenReplaced(TEMPORAL, temporal?.metadata.uid);

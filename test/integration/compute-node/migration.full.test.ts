@@ -151,7 +151,7 @@ test('the claims of a VM are never in two pods, and its root claim is replaced',
   for (const name of ['root-1', 'root-2', 'data']) {
     const storageClassName = name.split('-')[0];
     const spec = { storageClassName, capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'] };
-    const volume = { ...spec, hostPath: { path: '/unused' } };
+    const volume = { ...spec, nfs: { server: 'unused.invalid', path: '/unused' } };
     await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
   }
   const spec = {

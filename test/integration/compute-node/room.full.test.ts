@@ -77,7 +77,7 @@ test('a full quota stops neither a running nor a stopped VM, is not changed, and
   const root = { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'local' };
   await Promise.all([
     createVm('on', 'Running', { network: { mode: 'Nat' } }),
-    createVm('off', 'Stopped', { root, migration: { onCordon: 'Live' } }),
+    createVm('off', 'Stopped', { root }),
     createVm('grows', 'Running', { network: { mode: 'Bridge' }, migration: { onCordon: 'LiveOrRestart' } }),
   ]);
   const [before] = await guestMemoryOf('grows');
@@ -122,7 +122,7 @@ test('the doctor foretells a drain, which then goes that way', async () => {
   const text = await plane.holdfast('doctor', '--node=node-1');
   expect(text).toMatch(/ok +vms +computenode.db -n default migrates live to node node-2/);
   expect(text).toMatch(/warning +vms +computenode.legacy -n default moves to node node-2 with a reboot/);
-  expect(text).toMatch(/computenode.old -n default moves to node node-2, which has no room to start it/);
+  expect(text).toMatch(/computenode.old -n default moves to node node-2/);
   await expect(plane.holdfast('doctor', '--node=node-9')).rejects.toThrow('there is no node node-9');
 
   await plane.kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/enforce=restricted');
@@ -131,16 +131,17 @@ test('the doctor foretells a drain, which then goes that way', async () => {
   expect([code, JSON.parse(stdout).problems]).toEqual([1, 3]);
   expect(stdout).toContain('violates PodSecurity');
 
-  await plane.patchVm('old', { migration: { onCordon: 'Stay' } });
   await drain('node-1');
   await plane.whenStatus('db', { placement: { node: 'node-2' }, migration: { mode: 'Live' } });
   await plane.whenStatus('legacy', { placement: { node: 'node-2' }, migration: { mode: 'Restart' } });
+  await plane.whenStatus('old', { placement: { node: 'node-2', isDiskOnly: true } });
   await setMemory('node-2', '64Gi');
 });
 
 test('a stopped VM leaves without its memory, and starts only with all of it', async () => {
   await createVm('archive', 'Stopped', { resources: { vcpus: 2, memoryMiB: 4096 } });
   await Promise.all(['node-2', 'node-3'].map((name) => setMemory(name, '2Gi')));
+  await fillQuota('pods', 'requests.memory');
   await drain('node-1');
   const moved = { phase: 'Stopped', placement: { isDiskOnly: true }, migration: { phase: 'Completed' } };
   await plane.whenStatus('archive', moved);

@@ -44,7 +44,9 @@ describeWith(VM_PREREQUISITES, 'a VM with a shared data disk', () => {
     const storageClass = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'shared' } };
     await fixture.apply({ ...storageClass, provisioner: 'kubernetes.io/no-provisioner', allowVolumeExpansion: true });
     const shared = { storageClassName: 'shared', accessModes: ['ReadWriteMany'] };
-    const volume = { ...shared, capacity: { storage: '128Mi' }, hostPath: { path: directory } };
+    const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/os', operator: 'Exists' }] }];
+    const nodeAffinity = { required: { nodeSelectorTerms } };
+    const volume = { ...shared, capacity: { storage: '128Mi' }, hostPath: { path: directory }, nodeAffinity };
     const claim = { ...shared, resources: { requests: { storage: '128Mi' } } };
     await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'shared' }, spec: volume });
     await fixture.apply({
