@@ -192,6 +192,7 @@ export interface PersistentVolume extends KubernetesObject {
     storageClassName?: string;
     volumeAttributesClassName?: string;
     hostPath?: { path: string };
+    local?: { path: string };
     persistentVolumeReclaimPolicy?: 'Retain' | 'Delete' | 'Recycle';
     claimRef?: { namespace?: string; name?: string; uid?: string };
   };

@@ -1,7 +1,6 @@
 /** Tells what a drain would do with each VM and kept disk, from the controller's caches and decisions. It writes nothing. */
 import { randomUUID } from 'node:crypto';
 import pLimit from 'p-limit';
-import { networkModeOf } from '../../core/compute-node/defaults.ts';
 import { toDefinition } from '../../core/compute-node/definition.ts';
 import type { KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { isMover } from '../../core/compute-node/disks/mover.ts';
@@ -114,8 +113,7 @@ class DrainRehearsal {
     const bootCount = status.bootCount + Number(status.power.state === 'Running');
     const rootStorage =
       status.rootStorage ?? (before === undefined && 'allocation' in result ? result.rootStorage : undefined);
-    const firstNetworkMode = before === undefined ? networkModeOf(vm) : status.firstNetworkMode;
-    return { ...vm, metadata, status: { ...status, placement, bootCount, rootStorage, firstNetworkMode } };
+    return { ...vm, metadata, status: { ...status, placement, bootCount, rootStorage } };
   }
 
   #readInput(vm: ComputeNode, progress: Progress): ReturnType<typeof readPlacementInput> {

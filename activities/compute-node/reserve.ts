@@ -6,8 +6,8 @@
 
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { networkModeOf } from '../../core/compute-node/defaults.ts';
-import { ownerOf } from '../../core/compute-node/disks/disk.ts';
+import { type Disk, ownerOf } from '../../core/compute-node/disks/disk.ts';
+import { withKeptDisk } from '../../core/compute-node/disks/take-back.ts';
 import { withNewTarget } from '../../core/compute-node/migration/reattach.ts';
 import type { PlacedVm, Vm } from '../../core/compute-node/observation.ts';
 import { withoutChange } from '../../core/compute-node/placement/change.ts';
@@ -28,9 +28,14 @@ const CACHE_TIMEOUT_MS = 10_000;
 const MAX_JITTER_MS = 100;
 
 /** Returns without a placement if a concurrent one took the space. @throws StepError if nothing fits. */
-export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, keptDisk?: string): Promise<void> {
+export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, kept?: Disk): Promise<void> {
+  const keptDisk = kept?.name;
   let placed = withoutChange(stored);
-  const readInput = (): PlacementInput => ({ ...readPlacementInput(ports, placed), restoreTo, keptDisk });
+  const readInput = (): PlacementInput => ({
+    ...readPlacementInput(ports, withKeptDisk(placed, kept)),
+    restoreTo,
+    keptDisk,
+  });
   const startedAt = performance.now();
   let result = place(readInput());
   // The change may be what lets the VM migrate, such as less memory or the removal of a data disk.
@@ -51,18 +56,18 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, ke
   const uuid = vm.spec.uuid ?? result.diskOwner?.uuid ?? vm.status.uuid;
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
-  const { image, period } = result.diskOwner ?? {};
-  const diskOrigin = (result.diskOwner ?? keptDisk) === undefined ? vm.status.diskOrigin : { image, period };
-  // cloud-init gives no keys to a disk that has booted before.
-  const sshKeys = keptDisk === undefined ? vm.status.sshKeys : undefined;
+  const { image, period, networkMode } = result.diskOwner ?? {};
+  const diskOrigin =
+    (result.diskOwner ?? keptDisk) === undefined ? vm.status.diskOrigin : { image, period, networkMode };
+  // cloud-init gives no keys to a disk that has booted before, and the backup in the spec would overwrite it.
+  const unused = kept && { sshKeys: undefined, restore: undefined };
   const migration = withNewTarget(vm, placement.node);
   const decided = vm.status.placement === undefined && {
     rootStorage: result.rootStorage,
-    firstNetworkMode: networkModeOf(vm),
     imageSizeGiB: findImageBackup(ports, vm)?.status?.sizeGiB ?? vm.status.imageSizeGiB,
   };
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
-  const ofDisk = { uuid, mac, diskAliases, diskOrigin, sshKeys };
+  const ofDisk = { uuid, mac, diskAliases, diskOrigin, ...unused };
   await writeStatus(ports, vm, { ...vm.status, ...cleared, ...decided, ...ofDisk, placement, migration });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',

@@ -7,6 +7,7 @@ import { findOtherUser } from '../../core/compute-node/disks/conflicts.ts';
 import { hasFormerDefault } from '../../core/compute-node/disks/deletion-default.ts';
 import { indexHolders, pointsAtAnotherVmsDisk, tookDiskBack } from '../../core/compute-node/disks/disk.ts';
 import { deletesData, keepsDisk } from '../../core/compute-node/disks/release.ts';
+import { bindChoice, withKeptDisk } from '../../core/compute-node/disks/take-back.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { mayBorrowQuota } from '../../core/compute-node/migration/quota-loan.ts';
 import { FINALIZER, POLICY_CHECKED_ANNOTATION } from '../../core/compute-node/names.ts';
@@ -59,11 +60,11 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     addVmFinalizer: ({ vm }) => adopt(ports, vm),
     async placeVm({ vm, observation }) {
       if (!isPlaced(vm)) {
-        await checkInputs(ports, vm);
+        await checkInputs(ports, withKeptDisk(vm, findDiskToTakeBack(ports, vm)));
         await stopErasureOfNamedDisks(ports, vm);
       }
       const restoreTo = confirmedClusterUid(vm, observation);
-      await oneAtATime(() => reserve(ports, vm, restoreTo, findDiskToTakeBack(ports, vm)?.name));
+      await oneAtATime(() => reserve(ports, vm, restoreTo, findDiskToTakeBack(ports, vm)));
     },
     reserveVmChange: withProvider(async (_provider, vm, { change }) => {
       if (change !== undefined && !('reason' in change)) await oneAtATime(() => reserveChange(ports, vm, change));
@@ -112,7 +113,7 @@ async function adopt(ports: VmPorts, vm: Vm): Promise<void> {
   const body = {
     metadata: {
       ...(!isTerminating(live) && setFinalizer(live, true, FINALIZER).metadata),
-      annotations: { [POLICY_CHECKED_ANNOTATION]: 'true' },
+      annotations: { [POLICY_CHECKED_ANNOTATION]: 'true', ...bindChoice(live) },
     },
     ...(isReplaced && { spec: { deletionPolicy: 'Retain' } }),
   };

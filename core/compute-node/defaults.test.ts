@@ -43,7 +43,8 @@ test.each([
 
 test.each([
   ['0.9', {}, 'NodeLocal', 'Bridge'],
-  ['this release', { rootStorage: CLAIM, firstNetworkMode: 'Nat' }, CLAIM, 'Nat'],
+  ['0.9', {}, 'NodeLocal', 'Nat'],
+  ['this release', { rootStorage: CLAIM }, CLAIM, 'Nat'],
 ])('a VM that %s placed is the same with and without its defaults in the spec', (_, record, storage, mode) => {
   const [written, dropped] = [{ root: { storage }, network: { mode } }, {}].map((spec) => {
     const { vm, instance } = scenario({
@@ -54,4 +55,13 @@ test.each([
     return [planVm(vm, instance, OPTIONS), rootDiskOf(vm, vm.status.placement), hashMachines(vm)];
   });
   expect(dropped).toEqual(written);
+});
+
+test.each([
+  [[{ name: 'vm-db-i' }], CLAIM],
+  [[{ name: 'vm-db-i-data' }], undefined],
+  [undefined, undefined],
+])('a VM without a storage that 0.9 placed, and that has the claims %j, is recorded as %s', (claims, rootStorage) => {
+  const { vm, instance } = scenario({ spec: { root: { sizeGiB: 20 } }, instance: { claims } });
+  expect(planVm(vm, instance, OPTIONS).status.rootStorage).toBe(rootStorage);
 });

@@ -1,6 +1,6 @@
 /**
  * The two settings that have no default in the schema. They are decided when a VM is placed, and stored in its status, so
- * that no later apply of its manifest changes them. A placement without that record is from 0.9 or earlier.
+ * that no later apply of its manifest changes them. A placement without `rootStorage` is from 0.9 or earlier.
  */
 import type { Allocation } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -9,7 +9,7 @@ import type { NetworkMode } from '../../crds/compute/machine.ts';
 
 export function networkModeOf({ spec: { network }, status }: ComputeNode): NetworkMode {
   if (network.mode !== undefined) return network.mode;
-  if (status?.placement !== undefined) return status.firstNetworkMode ?? 'Bridge';
+  if (status?.placement !== undefined) return status.placement.machine?.networkMode ?? 'Bridge';
   // Both fields are for a guest that must have its pod's address.
   return network.addressing === 'Static' || network.podAnnotations !== undefined ? 'Bridge' : 'Nat';
 }

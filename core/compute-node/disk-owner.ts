@@ -26,6 +26,7 @@ export function parseDiskOwner(value: unknown): DiskOwner {
     ...(fields.mac !== undefined && { mac: read('mac', 'a lower case unicast MAC address', (text) => MAC.test(text)) }),
     ...(fields.image !== undefined && { image: read('image', 'a hash', (text) => NAME.test(text)) }),
     ...(fields.period !== undefined && { period: read('period', 'an ID', (text) => NAME.test(text)) }),
+    ...(fields.networkMode === 'Nat' && { networkMode: 'Nat' }),
     ...(fields.aliases !== undefined && { aliases: parseAliases(fields.aliases) }),
   };
 }

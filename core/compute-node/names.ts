@@ -24,6 +24,8 @@ export const USED_BY_LABEL = `${KEY_PREFIX}used-by`;
 export const DISK_OWNER_ANNOTATION = `${KEY_PREFIX}disk-owner`;
 /** On a ComputeNode without a disk: the kept disk of its name that it is to take, or `new`. */
 export const ROOT_DISK_ANNOTATION = `${KEY_PREFIX}root-disk`;
+/** A value of that annotation which asks for a new disk, but not for a later VM that has a copy of the annotation. */
+export const NEW_DISK_ONCE = 'new-once';
 /** On the volume of a root disk's claim: `VolumeRecord` as JSON, and the reclaim policy that applies once the disk is erased. */
 export const VOLUME_RECORD_ANNOTATION = `${KEY_PREFIX}disk`;
 export const RECLAIM_POLICY_ANNOTATION = `${KEY_PREFIX}reclaim-policy`;

@@ -61,6 +61,8 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
       message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,
     });
   if (observation.kind === 'stale') return { phase, reason, message };
+  if (stepError?.reason === WAITING_FOR_DISK)
+    return { phase: 'Pending', reason: stepError.reason, message: stepError.message };
   const restore =
     summarizeRecovery(vm, observation) ??
     (observation.kind === 'instance' ? summarizeCarry(vm, observation) : undefined) ??
@@ -68,8 +70,6 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
     summarizeRepositoryRestore(vm, observation, nowMs);
   if (restore !== undefined) return restore;
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
-  if (stepError?.reason === WAITING_FOR_DISK)
-    return { phase: 'Pending', reason: stepError.reason, message: stepError.message };
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);
   if (unreachable !== undefined) return { phase: 'Unknown', ...withRecoveryAdvice(vm, observation, unreachable) };

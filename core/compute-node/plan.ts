@@ -3,7 +3,7 @@
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { MAX_MESSAGE_LENGTH } from '../cause.ts';
-import { isReady } from '../pods/predicates.ts';
+import { isReady, isTerminating } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
@@ -11,9 +11,9 @@ import { judgeAttention } from './attention.ts';
 import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
-import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
-import { findNeededRoomGiB, wantsOtherStorage } from './disks/empty-claim.ts';
-import { importedSizeGiB } from './disks/old-formats.ts';
+import { hasEarlierDisk, pointsAtAnotherVmsDisk } from './disks/disk.ts';
+import { findNeededRoomGiB, hasEmptyClaim, wantsOtherStorage } from './disks/empty-claim.ts';
+import { importedSizeGiB, recordRootStorage } from './disks/old-formats.ts';
 import { recordUnendedFreeze } from './freeze-status.ts';
 import { latestInterruption } from './interruption.ts';
 import { recordChange } from './machine-change.ts';
@@ -96,17 +96,25 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const { pod, agent } = observation;
   const dataDiskFiles = agent?.dataDiskFiles ?? status.dataDiskFiles;
   const isRejected = status.stepError?.step === 'createVmPod';
-  const placed = { ...vm, status: { ...status, placement } };
-  const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
-  const isUnsuitable =
-    neededGiB !== undefined || (placement.state === 'Reserved' && wantsOtherStorage(placed, observation));
-  const state = isUnsuitable ? 'Releasing' : nextPlacementState(placement, observation, isRejected, options);
-  const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
-  // A quota or an admission policy would refuse the pod on every node of the cluster.
-  const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   // A ready pod proves a boot, even if its agent cannot reach the API server. Only the agent can end a restore.
   const provenBoots =
     pod !== undefined && isReady(ownVmPod(pod)) && (backupToRestore(vm) ?? status.restore) === undefined ? 1 : 0;
+  // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
+  const reportedBoots = agent ? (status.recovery?.earlierBoots ?? 0) + agent.bootCount : provenBoots;
+  const bootCount = Math.max(status.bootCount, reportedBoots);
+  const placed = { ...vm, status: { ...status, placement, bootCount } };
+  const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
+  const isUnsuitable =
+    neededGiB !== undefined ||
+    (placement.state === 'Reserved' && wantsOtherStorage(placed, observation)) ||
+    (isTerminating(vm) && !provenBoots && hasEmptyClaim(placed, observation));
+  // The guest can still boot before the pod of an empty claim is deleted.
+  const hasBootedLate = isTerminating(vm) && bootCount > status.bootCount && !hasEarlierDisk(vm);
+  const next = hasBootedLate ? 'Bound' : nextPlacementState(placement, observation, isRejected, options);
+  const state = isUnsuitable ? 'Releasing' : next;
+  const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
+  // A quota or an admission policy would refuse the pod on every node of the cluster.
+  const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   return {
     ...status,
     placement: { ...placement, state },
@@ -117,8 +125,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     address: guestAddressOf(pod),
     guestAddresses: agent?.guestAddresses,
     unendedFreeze: recordUnendedFreeze(vm, agent),
-    // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
-    bootCount: Math.max(status.bootCount, agent ? (status.recovery?.earlierBoots ?? 0) + agent.bootCount : provenBoots),
+    bootCount,
+    rootStorage: recordRootStorage(placed, observation),
     crashCount: agent?.crashCount ?? status.crashCount,
     lastInterruption: latestInterruption(status.lastInterruption, observation),
     rootSizeGiB: agent?.rootSizeGiB ?? status.rootSizeGiB,

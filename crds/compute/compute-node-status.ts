@@ -6,7 +6,6 @@ import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
 import { dataDiskFileSchema, diskOriginSchema, MAX_DATA_DISK_FILES, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
-import { NETWORK_MODES } from './machine.ts';
 import { migrationSchema } from './migration.ts';
 import { recoverySchema } from './recovery.ts';
 import { restoreSchema } from './restore.ts';
@@ -129,12 +128,6 @@ export const computeNodeStatusSchema = z
     rootStorage: rootStorageSchema
       .optional()
       .describe('Where the root disk is, as decided when the VM was placed. Absent if 0.9 or earlier placed it.'),
-    firstNetworkMode: z
-      .enum(NETWORK_MODES)
-      .optional()
-      .describe(
-        'The network mode with which the VM was placed. It applies while the spec has none. If 0.9 or earlier placed the VM, it is absent, and `Bridge` applies.',
-      ),
     dataDiskFiles: z
       .array(dataDiskFileSchema)
       .max(MAX_DATA_DISK_FILES)

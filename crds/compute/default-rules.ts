@@ -4,8 +4,11 @@
  */
 import type { Rule } from '../rule.ts';
 
-const recorded = (field: string, otherwise: string): string =>
-  `(has(oldSelf.status) && has(oldSelf.status.${field}) ? oldSelf.status.${field} : ${otherwise})`;
+function recorded(path: string, otherwise: string): string {
+  const keys = ['status', ...path.split('.')];
+  const isSet = keys.map((_, index) => `has(oldSelf.${keys.slice(0, index + 1).join('.')})`).join(' && ');
+  return `(${isSet} ? oldSelf.status.${path} : ${otherwise})`;
+}
 const valueOr = (path: string, otherwise: string): string => `(has(${path}) ? ${path} : ${otherwise})`;
 
 /** A placement that is not Bound can be given up. Only the record tells which disk it was to have. */
@@ -16,7 +19,8 @@ const STORAGE_IN_EFFECT = recorded('rootStorage', valueOr('oldSelf.spec.root.sto
 const NEW_STORAGE = valueOr('self.spec.root.storage', recorded('rootStorage', "'NodeLocal'"));
 const IS_STORAGE_UNEDITED = `${valueOr('self.spec.root.storage', "''")} == ${valueOr('oldSelf.spec.root.storage', "''")}`;
 
-const modeOf = (vm: string): string => valueOr(`${vm}.spec.network.mode`, recorded('firstNetworkMode', "'Bridge'"));
+const modeOf = (vm: string): string =>
+  valueOr(`${vm}.spec.network.mode`, recorded('placement.machine.networkMode', "'Bridge'"));
 const [MODE, OLD_MODE] = [modeOf('self'), modeOf('oldSelf')];
 
 export const STORAGE_IMMUTABLE = 'The field storage is immutable once the VM has a disk.';

@@ -15,6 +15,7 @@ export type RootStorage = z.infer<typeof rootStorageSchema>;
 export const diskOriginSchema = z.object({
   image: z.string().max(63).optional().describe('A hash that identifies its image.'),
   period: z.string().max(63).optional().describe("The `id` in the `lineage` of the disk's latest backups."),
+  networkMode: z.enum(['Nat']).optional().describe('Set if its last VM had this network mode.'),
 });
 export type DiskOrigin = z.infer<typeof diskOriginSchema>;
 

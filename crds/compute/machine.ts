@@ -50,7 +50,7 @@ const networkFields = z.object({
     .enum(NETWORK_MODES)
     .optional()
     .describe(
-      "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is `status.firstNetworkMode`.",
+      "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is the mode that it has.",
     ),
   model: networkModelSchema
     .optional()

@@ -73,7 +73,7 @@ spec:
               message: The field storage is immutable once the VM has a disk.
               reason: FieldValueInvalid
               fieldPath: .spec.root.storage
-            - rule: "(has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) == (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) || self.spec.network.addressing == 'DHCP' && (has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) in ['Bridge', 'Nat'] && (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.firstNetworkMode) ? oldSelf.status.firstNetworkMode : 'Bridge')) in ['Bridge', 'Nat']"
+            - rule: "(has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.placement) && has(oldSelf.status.placement.machine) && has(oldSelf.status.placement.machine.networkMode) ? oldSelf.status.placement.machine.networkMode : 'Bridge')) == (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.placement) && has(oldSelf.status.placement.machine) && has(oldSelf.status.placement.machine.networkMode) ? oldSelf.status.placement.machine.networkMode : 'Bridge')) || self.spec.network.addressing == 'DHCP' && (has(self.spec.network.mode) ? self.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.placement) && has(oldSelf.status.placement.machine) && has(oldSelf.status.placement.machine.networkMode) ? oldSelf.status.placement.machine.networkMode : 'Bridge')) in ['Bridge', 'Nat'] && (has(oldSelf.spec.network.mode) ? oldSelf.spec.network.mode : (has(oldSelf.status) && has(oldSelf.status.placement) && has(oldSelf.status.placement.machine) && has(oldSelf.status.placement.machine.networkMode) ? oldSelf.status.placement.machine.networkMode : 'Bridge')) in ['Bridge', 'Nat']"
               message: The mode can change only between Bridge and Nat, and only with addressing DHCP.
               reason: FieldValueInvalid
               fieldPath: .spec.network.mode
@@ -573,7 +573,7 @@ spec:
                       fieldPath: .podAnnotations
                   properties:
                     mode:
-                      description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is `status.firstNetworkMode`."
+                      description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is the mode that it has."
                       type: string
                       enum:
                         - Bridge
@@ -1276,14 +1276,6 @@ spec:
                   enum:
                     - NodeLocal
                     - PersistentVolumeClaim
-                firstNetworkMode:
-                  description: The network mode with which the VM was placed. It applies while the spec has none. If 0.9 or earlier placed the VM, it is absent, and `Bridge` applies.
-                  type: string
-                  enum:
-                    - Bridge
-                    - User
-                    - Nat
-                    - Attached
                 dataDiskFiles:
                   description: The data disks that are files beside the root disk, including those of removed entries.
                   maxItems: 32
@@ -2851,6 +2843,11 @@ spec:
                       description: The `id` in the `lineage` of the disk's latest backups.
                       type: string
                       maxLength: 63
+                    networkMode:
+                      description: Set if its last VM had this network mode.
+                      type: string
+                      enum:
+                        - Nat
                 activeCopy:
                   description: The backup or restore that is under way. Other backups, restores and migrations wait for it.
                   type: object

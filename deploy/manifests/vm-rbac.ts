@@ -73,7 +73,7 @@ export function vmAgentAccessObjects(): KubernetesObject[] {
 }
 
 export function memberAccountObjects(): KubernetesObject[] {
-  const rules = [...VM_CLUSTER_RULES, rule('', ['namespaces'], ['create'])];
+  const rules = [...VM_CLUSTER_RULES, rule('', ['namespaces'], ['get', 'create'])];
   return [object('v1', 'ServiceAccount', MEMBER_ACCOUNT), ...boundRole(MEMBER_ACCOUNT.name, rules, MEMBER_ACCOUNT)];
 }
 

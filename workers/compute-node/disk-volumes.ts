@@ -1,7 +1,6 @@
 /** The leader retains the volumes of root disks, and keeps a claim on each, in the namespace that lists the disk. */
 import { ownPolicyOf } from '../../activities/compute-node/clusters/storage.ts';
 import { type ClusterDisks, canSeeHolders, type DiskPorts } from '../../activities/compute-node/kept-disks.ts';
-import { prepareNamespace } from '../../activities/compute-node/qemu/namespace.ts';
 import {
   claimVolume,
   forgetVolume,
@@ -63,7 +62,6 @@ function planNewClaims(ports: DiskPorts, { cluster, connection }: ClusterDisks):
     if (step === undefined) return [];
     const work = toWork(ports, cluster, volume, 'claim', async () => {
       if (step === 'forget') return await forgetVolume(client, retained);
-      await prepareNamespace(client, step.claimIn);
       await claimVolume(client, retained, step.claimIn);
     });
     return { ...work, settleMs: SETTLE_MS };

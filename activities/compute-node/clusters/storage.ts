@@ -113,6 +113,7 @@ export class StorageCache implements ClusterStorage {
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
       isHostPath: volume?.spec?.hostPath && true,
+      isUnlimited: (volume && isDirectory(volume)) || undefined,
       storageClass: spec?.storageClassName,
       missingClass: this.#findMissingClass(claim),
       usedBy: metadata.labels?.[USED_BY_LABEL],
@@ -226,6 +227,10 @@ export class StorageCache implements ClusterStorage {
   }
 }
 
+/** A `local` volume that no provisioner has made for its claim is usually a whole device. */
+const isDirectory = ({ metadata, spec }: PersistentVolume): boolean =>
+  spec?.hostPath !== undefined || (spec?.local !== undefined && metadata.name.startsWith('pvc-'));
+
 type LocalDisk = Extract<Disk, { diskId: string }>;
 
 const ownerKeys = (disks: Disk[]): string[] =>
@@ -269,7 +274,7 @@ function disksOf(claim: PersistentVolumeClaim): Disk[] {
   const owner =
     namespace === SYSTEM_NAMESPACE && recorded ? recorded : { ...(recorded ?? creatorOf(claim)), namespace };
   const sizeMiB = toMiB(claim.status?.capacity?.storage ?? claim.spec?.resources?.requests?.storage);
-  return [{ name, namespace, claimName: name, owner, sizeMiB }];
+  return [{ name, namespace, claimName: name, owner, sizeMiB, storageClass: claim.spec?.storageClassName }];
 }
 
 /** Empty if an administrator has given the volume to another claim. */
@@ -315,10 +320,10 @@ function trimVolume({ metadata, spec, status }: PersistentVolume): PersistentVol
   const kept = Object.entries(metadata.annotations ?? {}).filter(
     ([key]) => key === VOLUME_RECORD_ANNOTATION || key === RECLAIM_POLICY_ANNOTATION,
   );
-  const { claimRef, nodeAffinity, hostPath, persistentVolumeReclaimPolicy } = spec ?? {};
+  const { claimRef, nodeAffinity, hostPath, local, persistentVolumeReclaimPolicy } = spec ?? {};
   return {
     metadata: { name, uid, resourceVersion, deletionTimestamp, annotations: Object.fromEntries(kept) },
-    spec: { claimRef, nodeAffinity, hostPath, persistentVolumeReclaimPolicy },
+    spec: { claimRef, nodeAffinity, hostPath, local, persistentVolumeReclaimPolicy },
     status: { phase: status?.phase },
   };
 }

@@ -3,11 +3,14 @@
 import { OTHER_STORAGE } from '../../../core/compute-node/disks/claim-problems.ts';
 import { listExpectedFiles, listInClaims } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { hasEarlierDisk, hasNoDiskYet, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
-import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
+import { largerTargetGiB, volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
+import { hasUnknownStorage } from '../../../core/compute-node/disks/old-formats.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
+import { CLAIMS_UNKNOWN } from '../../../core/compute-node/disks/resolve.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
 import { SYSTEM_NAMESPACE, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
+import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
@@ -55,6 +58,8 @@ export class VmDisks {
 
   /** Creates a new root claim. @throws StepError if a disk of the next pod is gone. */
   async prepare(vm: PlacedVm): Promise<void> {
+    if (hasUnknownStorage(vm) && !this.#storage.isKnownIn(vm.metadata.namespace))
+      throw new StepError({ reason: 'ClaimsUnknown', message: `spec.root: ${CLAIMS_UNKNOWN}` });
     const placement = upcomingPlacement(vm);
     const { claimName, diskId } = rootDiskOf(vm, placement);
     if (diskId !== undefined && !hasNoDiskYet(vm)) await stopErasure(this.#client, diskId);
@@ -89,10 +94,15 @@ export class VmDisks {
     });
     if (claim === undefined) throw goneError('spec.root', name);
     const { storageClassName, resources } = claim.spec ?? {};
+    const sizeGiB = largerTargetGiB(source, toMiB(resources?.requests?.storage));
     const rendered = renderVolumeClaim(target);
     await ensure(this.#client, persistentVolumeClaims, {
       ...rendered,
-      spec: { ...(rendered.spec as object), storageClassName, resources },
+      spec: {
+        ...(rendered.spec as object),
+        storageClassName,
+        resources: sizeGiB ? volumeClaimResources(sizeGiB) : resources,
+      },
     });
   }
 
@@ -124,7 +134,8 @@ export class VmDisks {
     } catch (error) {
       if (!isApiError(error, 'forbidden', 'invalid')) throw error;
       const field = listExpectedFiles(vm).length > 0 ? 'spec.root with spec.dataDisks' : 'spec.root.sizeGiB';
-      const message = `${field} needs a claim of ${expansion.sizeGiB}Gi, which was refused: ${error.message}`;
+      const move = `To copy the disk to a larger claim on another node, run holdfast vm migrate ${vm.metadata.name}. `;
+      const message = `${field} needs a claim of ${expansion.sizeGiB}Gi, which was refused. ${vm.spec.root.claimName ? '' : move}The API server says: ${error.message}`;
       throw new StepError({ reason: 'ClaimNotExpanded', message });
     }
   }
@@ -145,6 +156,9 @@ export class VmDisks {
   async release(vm: PlacedVm, instance: Instance, { keepDisk, tidies }: DiskRelease): Promise<void> {
     const { namespace } = vm.metadata;
     const { placement } = vm.status;
+    // Updates the record of the owner.
+    const claims = instance.claims?.filter(({ usedBy }) => usedBy === placement.instanceId);
+    if (keepDisk && hasNoDiskYet(vm)) await this.protect(vm, { ...instance, claims });
     for (const name of this.#listVolumeClaimNames(vm)) await this.#unmark({ namespace, name }, placement.instanceId);
     const { claimName, diskId } = rootDiskOf(vm, placement);
     if (diskId === undefined) {

@@ -68,6 +68,9 @@ async function listTemplates(
   }
 }
 
+/** A webhook chooses the status of its denial. The other errors can pass, and say nothing about the pod. */
+const isDenial = (status = 0): boolean => status >= 400 && status < 500 && ![401, 408, 429].includes(status);
+
 async function isRefused(client: KubernetesClient, namespace: string, { metadata, spec }: Template): Promise<boolean> {
   // A StatefulSet adds the volumes of its claim templates to each pod.
   const mounts = [...spec.containers, ...(spec.initContainers ?? [])].flatMap((container) =>
@@ -89,7 +92,7 @@ async function isRefused(client: KubernetesClient, namespace: string, { metadata
     await client.create(pods, pod, { dryRun: true, fieldManager: VM_BASELINE_CHECK });
     return false;
   } catch (error) {
-    if (!isApiError(error, 'forbidden', 'invalid')) throw error;
+    if (!isApiError(error) || !isDenial(error.status)) throw error;
     // A denial has no field for its binding. What something else refuses, the policy makes no worse.
     return error.message.includes(`binding '${VM_BASELINE_CHECK}'`);
   }

@@ -12,12 +12,22 @@ import { listLockedOutWorkloads } from './locked-out.ts';
 
 const MAX_NAMED = 10;
 
+async function hasOptedOut(client: KubernetesClient, name: string): Promise<boolean> {
+  try {
+    return (await client.get(namespaces, { name })).metadata.labels?.[OPT_OUT_LABEL] === 'true';
+  } catch (error) {
+    // A member cluster of 0.9 grants no such read.
+    if (isApiError(error, 'forbidden')) return false;
+    throw error;
+  }
+}
+
 /** The agents' account turns the policy on. @throws StepError if that is yet to happen, and would lock workloads out. */
 async function checkNeighbors(client: KubernetesClient, namespace: string): Promise<void> {
   // The controller may create ServiceAccounts, but not read them.
   const metadata = { namespace, name: AGENT_ACCOUNT };
   if ((await ensure(client, serviceAccounts, { metadata }, { dryRun: true })) === undefined) return;
-  const names = await listLockedOutWorkloads(client, namespace);
+  const names = (await hasOptedOut(client, namespace)) ? [] : await listLockedOutWorkloads(client, namespace);
   if (names.length === 0) return;
   const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   throw new StepError({
@@ -27,17 +37,27 @@ async function checkNeighbors(client: KubernetesClient, namespace: string): Prom
 }
 
 /** Binds the account to the ClusterRole of the same name. @throws StepError if that would lock workloads out. */
-export async function prepareNamespace(
+export const prepareNamespace = (
   client: KubernetesClient,
   namespace: string,
   account: string = AGENT_ACCOUNT,
-): Promise<void> {
-  try {
+): Promise<void> =>
+  inNamespace(client, namespace, async () => {
     if (account === AGENT_ACCOUNT) await checkNeighbors(client, namespace);
     await ensureBoundAccount(client, namespace, account);
+  });
+
+/** A member cluster may not have the namespace yet. */
+export async function inNamespace(
+  client: KubernetesClient,
+  namespace: string,
+  create: () => Promise<unknown>,
+): Promise<void> {
+  try {
+    await create();
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;
     await ensure(client, namespaces, { metadata: { name: namespace } });
-    await ensureBoundAccount(client, namespace, account);
+    await create();
   }
 }

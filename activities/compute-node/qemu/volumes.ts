@@ -15,6 +15,7 @@ import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, persistentVolumes } from '../../../kubernetes/resource-types.ts';
 import { managedDisksOf, ownPolicyOf, type StorageCache } from '../clusters/storage.ts';
+import { inNamespace } from './namespace.ts';
 
 /** Undefined unless Holdfast has created the claim for a root disk. */
 export function toVolumeRecord(claim: PersistentVolumeClaim, namespaceUid?: string): string | undefined {
@@ -68,7 +69,7 @@ export async function claimVolume(
   const claimRef = { namespace, name, uid: null, resourceVersion: null };
   const patch = mergePatch(volume.metadata, { spec: { claimRef } });
   const { spec = {} } = await client.patch(persistentVolumes, volume.metadata, patch);
-  await ensure(client, persistentVolumeClaims, {
+  const claim = {
     metadata: {
       ...{ namespace, name, labels: { [NAME_LABEL]: owner.name, [INSTANCE_LABEL]: instanceId } },
       annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(owner) },
@@ -80,5 +81,6 @@ export async function claimVolume(
       volumeAttributesClassName: spec.volumeAttributesClassName,
       resources: { requests: spec.capacity },
     },
-  });
+  };
+  await inNamespace(client, namespace, () => ensure(client, persistentVolumeClaims, claim));
 }

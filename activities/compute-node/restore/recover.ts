@@ -29,16 +29,18 @@ import type { Recovery } from '../../../crds/compute/recovery.ts';
 import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
+import { ensure } from '../../../kubernetes/idempotent-writes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims, secrets } from '../../../kubernetes/resource-types.ts';
 import { StepError } from '../../step-runner.ts';
+import { managedDisksOf } from '../clusters/storage.ts';
 import { readPassword } from '../inputs.ts';
 import { readPlacementInput } from '../inventory.ts';
 import { reportKeptDisk } from '../kept-disk.ts';
 import type { VmPorts } from '../ports.ts';
 import { DELETING_DISK } from '../provider.ts';
 import { instanceMetadata, renderSecret, renderVolumeClaim } from '../qemu/objects.ts';
+import { deleteDiskClaim } from '../qemu/volumes.ts';
 import { confirm } from '../reserve.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
 import { findVolumeClaim, type StepContext } from './steps.ts';
@@ -186,20 +188,23 @@ async function createVolumeClaim(
       const patch = mergePatch(lost.metadata, { metadata: { labels: { [USED_BY_LABEL]: null } } });
       await connection.client.patch(persistentVolumeClaims, lost.metadata, patch);
     }
+    // The volume of a root disk would get a new claim.
+    const kind = managedDisksOf(lost).length > 0 ? 'computedisk' : 'pvc';
     throw new StepError({
       reason: 'RequestRejected',
-      message: `The replacement of the lost PersistentVolumeClaim ${lostName} was refused. If a quota is full, raise it, or give up the lost data with "kubectl delete -n ${vm.metadata.namespace} pvc ${lostName}": ${error.message}`,
+      message: `The replacement of the lost PersistentVolumeClaim ${lostName} was refused. If a quota is full, raise it, or give up the lost data with "kubectl delete -n ${vm.metadata.namespace} ${kind} ${lostName}": ${error.message}`,
     });
   }
 }
 
 /** Only the claims that an earlier attempt has created. Their annotation shows that no guest has written to them. */
 async function deleteUnusedClaims(context: StepContext, previous: PlacedVm): Promise<void> {
+  const { client, cache } = context.connection;
   const prefix = instanceName(previous.metadata.name, previous.status.placement.instanceId);
   for (const name of listVolumeClaimNames(previous)) {
     if (!name.startsWith(prefix) || listVolumeClaimNames(context.vm).includes(name)) continue;
     const { metadata } = (await findVolumeClaim(context, name)) ?? {};
     if (metadata?.annotations?.[RESTORE_OF_ANNOTATION] !== undefined)
-      await remove(context.connection.client, persistentVolumeClaims, metadata, { uid: metadata.uid });
+      await deleteDiskClaim(client, cache.storage, metadata, { uid: metadata.uid });
   }
 }

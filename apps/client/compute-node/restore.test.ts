@@ -53,11 +53,11 @@ test('a backup that was taken after a recovery restores the claim that the spec 
 test.each([
   [undefined, 'Bridge'],
   ['Nat', 'Nat'],
-])('a VM whose spec has no network mode, and whose status has %s, is restored with %s', (firstNetworkMode, mode) => {
+])('a VM whose spec has no network mode, and whose status has %s, is restored with %s', (networkMode, mode) => {
   const { task } = toUploadPod({
     backup: { metadata: { namespace: 'default', name: 'monday' }, spec: {}, status: {} },
     repository: { spec: {} },
-    vm: { ...computeNode('db'), status: { placement: {}, firstNetworkMode } },
+    vm: { ...computeNode('db'), status: { placement: { machine: { networkMode } } } },
     claims: [],
   } as never);
   const { spec } = buildRestoreObjects({ ...SNAPSHOT, vm: task.record.vm }, REQUEST).vm;

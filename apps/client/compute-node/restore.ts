@@ -1,5 +1,5 @@
 /** Creates a VM again from a backup in a repository. It needs only permissions in the namespace, and no Temporal. */
-import { USED_BY_LABEL } from '../../../core/compute-node/names.ts';
+import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { awaitedSnapshotOf, isBeingForgotten } from '../../../core/restic/listed.ts';
@@ -73,7 +73,9 @@ export async function applyRestore(
   onClaimCreated: (claim: PersistentVolumeClaim) => void,
 ): Promise<ComputeNode> {
   for (const claim of newClaims) onClaimCreated(await client.create(persistentVolumeClaims, claim));
-  return await client.create(computeNodes, vm);
+  // A printed manifest lacks this, because it may be applied again when the VM has newer data.
+  const annotations = { [ROOT_DISK_ANNOTATION]: NEW_DISK_ONCE };
+  return await client.create(computeNodes, { ...vm, metadata: { ...vm.metadata, annotations } });
 }
 
 /** A new VM can fail for a moment, for example until the controller has observed its claims. */

@@ -10,6 +10,7 @@ import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { isComplete } from '../../restic/backup.ts';
 import { isGoodBackup } from '../../restic/listed.ts';
+import { tookDiskBack } from '../disks/disk.ts';
 import type { Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { pendingRootCopy } from '../restore/earlier-disks.ts';
@@ -25,7 +26,7 @@ export const BACKUP_REASONS = [BACKUP_NOT_READY, BACKUP_NOT_FOUND, 'BackupUnusab
 /** The name of the backup, until the VM has booted or `status.restore` has taken over. An existing root disk is used as it is. */
 export function backupToRestore(vm: ComputeNode): string | undefined {
   const { spec, status } = vm;
-  const hasDisk = status?.bootCount || status?.restore || spec.root.disk !== undefined;
+  const hasDisk = status?.bootCount || status?.restore || spec.root.disk !== undefined || tookDiskBack(vm);
   return pendingRootCopy(vm) ?? (hasDisk ? undefined : spec.image?.backup);
 }
 

@@ -20,6 +20,7 @@ export type Disk = {
   /** It is known only from the last report of a node agent that is not ready, or from a volume that has lost its claim. */
   isOffline?: boolean;
   sizeMiB?: number;
+  storageClass?: string;
   /** Set on a node's directory that no VM can boot. It is only listed and erased. */
   remnant?: Remnant;
 } & (
@@ -43,6 +44,8 @@ export interface VolumeClaim {
   nodeTerms?: NodeSelectorTerm[];
   /** Its volume is a directory of whichever node mounts it. */
   isHostPath?: true;
+  /** Its volume is a directory of a node, which can outgrow the capacity. */
+  isUnlimited?: true;
   storageClass?: string;
   /** The StorageClass that it names, if that does not exist and the claim has no volume. */
   missingClass?: string;

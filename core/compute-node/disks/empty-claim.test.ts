@@ -4,6 +4,7 @@ import { toDefinition } from '../definition.ts';
 import { DISK_CONTAINER } from '../names.ts';
 import { planVm } from '../plan.ts';
 import { IMAGE_TOO_LARGE_EXIT_CODE } from '../protocol.ts';
+import { rootVolumeClaimMarks } from './protection.ts';
 import { chooseDiskOutcome } from './release.ts';
 import { rootRoomGiB } from './volume-claim-size.ts';
 
@@ -81,4 +82,34 @@ test('a claim that the manifest did not ask for has room for its CD', () => {
   const cdrom = { containerDisk: 'installer' };
   const roomOf = (root: object) => rootRoomGiB(scenario({ spec: { cdrom, root } }).vm);
   expect([roomOf({ sizeGiB: 2 }), roomOf({ sizeGiB: 2, storage: 'PersistentVolumeClaim' })]).toEqual([10, 2]);
+});
+
+const NOW = new Date(OPTIONS.nowMs).toISOString();
+const FAILED = { state: 'failed', reason: 'ImportFailed' };
+const unstarted = (createdAt: string): Situation => ({
+  podStatus: { phase: 'Pending', containerStatuses: [{ name: 'agent', state: { waiting: {} } }] },
+  instance: { agent: undefined, claims: [{ ...CLAIM, createdAt }] },
+});
+const planDeletion = (situation: Situation) =>
+  plan({ ...situation, spec: { deletionPolicy: 'Retain' }, metadata: { deletionTimestamp: NOW } });
+
+test.for<[string, Situation, string]>([
+  ['its import has failed', { agent: FAILED }, 'Deleted'],
+  ['its import runs', {}, 'Deleted'],
+  ['its first pod has never started', unstarted(NOW), 'Deleted'],
+  ['a later pod has never started', unstarted('2000-01-01T00:00:00Z'), 'Retain'],
+  ['its node is silent', { agent: FAILED, instance: { node: 'NotReady' } }, 'Retain'],
+  ['it has no pod', { instance: { pod: undefined, agent: undefined } }, 'Retain'],
+  ['its pod is ready', { podStatus: { conditions: [{ type: 'Ready', status: 'True' }] } }, 'Retain'],
+  ['it has booted before', { agent: { ...FAILED, bootCount: 1 } }, 'Retain'],
+  ['it boots after all', { agent: { state: 'running', bootCount: 1 }, placement: { state: 'Releasing' } }, 'Retain'],
+])('the claim of a deleted VM, if %s', ([, situation, outcome]) => {
+  const { vm, instance } = planDeletion(situation);
+  expect(chooseDiskOutcome(vm, instance)).toBe(outcome);
+});
+
+test('a kept claim that may be empty has no record of an image', () => {
+  const recordOf = (bootCount: number) =>
+    JSON.stringify(rootVolumeClaimMarks(planDeletion({ status: { bootCount } }).vm));
+  expect([0, 1].map((bootCount) => recordOf(bootCount).includes('image'))).toEqual([false, true]);
 });

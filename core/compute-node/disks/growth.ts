@@ -1,4 +1,5 @@
 import type { Cause } from '../../cause.ts';
+import { requestedStorageOf } from '../defaults.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { listExpectedFiles } from './data-disk-kinds.ts';
@@ -14,9 +15,18 @@ const rootClaimOf = (vm: PlacedVm, { claims }: Claims): VolumeClaim | undefined 
   claims?.find(({ name }) => name === rootDiskOf(vm, vm.status.placement).claimName);
 
 /** For the root disk and the files beside it. A disk that outgrew its claim would pause the guest once that is full. */
-export const hasRoomForDisks = (vm: PlacedVm, instance: Claims): boolean =>
-  isNodeLocal(vm, vm.status.placement) ||
-  (rootClaimOf(vm, instance)?.capacityMiB ?? 0) >= rootVolumeClaimGiB(vm) * 1024;
+export function hasRoomForDisks(vm: PlacedVm, instance: Claims): boolean {
+  const { isManaged, isUnlimited, capacityMiB = 0 } = rootClaimOf(vm, instance) ?? {};
+  // Such a volume cannot be expanded, and the VM that has not asked for it could have been node-local.
+  const isLikeNodeLocal = isManaged && isUnlimited && requestedStorageOf(vm) === undefined;
+  return isLikeNodeLocal || isNodeLocal(vm, vm.status.placement) || capacityMiB >= rootVolumeClaimGiB(vm) * 1024;
+}
+
+/** The request of a copy of the root claim, if the sizes in the spec need more than that claim asks for. */
+export function largerTargetGiB(vm: PlacedVm, requestMiB: number): number | undefined {
+  const hasSize = [vm.spec.root, ...(vm.spec.dataDisks ?? [])].some(({ sizeGiB }) => sizeGiB !== undefined);
+  return hasSize && rootVolumeClaimGiB(vm) * 1024 > requestMiB ? rootVolumeClaimGiB(vm) : undefined;
+}
 
 export function explainLackOfRoom(vm: PlacedVm, instance: Claims, field: string): Cause {
   const { claimName } = rootDiskOf(vm, vm.status.placement);
@@ -50,7 +60,7 @@ export function volumeClaimExpansion(vm: PlacedVm, instance: Claims): { name: st
   const mayLackRoom = sizeGiB > (vm.status.rootSizeGiB ?? 0) || listExpectedFiles(vm).length > 0;
   if (!claim?.isManaged || claim.capacityMiB === undefined || !mayLackRoom) return undefined;
   const needed = rootVolumeClaimGiB(vm);
-  return Math.max(claim.capacityMiB, claim.requestMiB) < needed * 1024
+  return !hasRoomForDisks(vm, instance) && claim.requestMiB < needed * 1024
     ? { name: claim.name, sizeGiB: needed }
     : undefined;
 }

@@ -1,12 +1,13 @@
 /** Marks the claims that a VM uses, so that the API server refuses to delete them. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { DISK_OWNER_ANNOTATION, USED_BY_LABEL } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { DiskOwner } from '../protocol.ts';
 import { volumeClaimInSpec } from '../restore/overrides.ts';
 import { listAliases } from './aliases.ts';
-import { listDisksOf, rootDiskOf, type VolumeClaim } from './disk.ts';
+import { hasNoDiskYet, listDisksOf, rootDiskOf, type VolumeClaim } from './disk.ts';
 import { ownerNameOf, ownerNamespaceOf } from './mover.ts';
 import { originOf } from './owner.ts';
 
@@ -22,7 +23,9 @@ export const listVolumeClaimNames = (vm: ComputeNode): string[] => [
 function toOwner(vm: PlacedVm): DiskOwner {
   const namespace = ownerNamespaceOf(vm);
   const { uuid, mac, placement } = vm.status;
-  return { namespace, name: ownerNameOf(vm), uuid, mac, aliases: listAliases(vm, placement), ...originOf(vm) };
+  // Without a record of its image, a claim that may be empty is taken back only by choice.
+  const origin = isTerminating(vm) && hasNoDiskYet(vm) ? {} : originOf(vm);
+  return { namespace, name: ownerNameOf(vm), uuid, mac, aliases: listAliases(vm, placement), ...origin };
 }
 
 /** The next VM on this disk takes its identity from the annotation. */
@@ -61,4 +64,4 @@ export const findTerminatingVolumeClaim = (
   vm: PlacedVm,
   { claims, pod }: Pick<Instance, 'claims' | 'pod'>,
 ): VolumeClaim | undefined =>
-  pod && claims?.find(({ name, isTerminating }) => isTerminating && listVolumeClaimNames(vm).includes(name));
+  pod && claims?.find((claim) => claim.isTerminating && listVolumeClaimNames(vm).includes(claim.name));

@@ -2,14 +2,16 @@ import { expect, test } from 'vitest';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { backupToRestore } from '../backup/restored-vm.ts';
+import { networkModeOf } from '../defaults.ts';
 import { toDefinition } from '../definition.ts';
-import { ROOT_DISK_ANNOTATION } from '../names.ts';
+import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
 import { lineageOf } from '../restore/lineage.ts';
 import { recordSshKeys } from '../ssh-keys.ts';
 import { renderMover } from './moves.ts';
 import { identifyImage } from './owner.ts';
 import { chooseDiskOutcome } from './release.ts';
-import { chooseKeptDisk, type EarlierDisk, looksForKeptDisk } from './take-back.ts';
+import { bindChoice, chooseKeptDisk, type EarlierDisk, looksForKeptDisk, withKeptDisk } from './take-back.ts';
 
 const UUID = '1906ddae-537c-489d-b68a-126968f4787b';
 const OWNER = { namespace: 'default', name: 'db', uuid: UUID, image: identifyImage(computeNode('db').spec.image) };
@@ -79,10 +81,50 @@ test.each<[string | undefined, object, boolean]>([
   ['new', {}, false],
   [undefined, { deletionPolicy: 'Delete' }, false],
   ['a', { deletionPolicy: 'Delete' }, true],
-  [undefined, { image: { backup: 'monday' } }, false],
+  [undefined, { image: { backup: 'monday' } }, true],
   [undefined, { root: { disk: 'a' } }, false],
 ])('with the choice %s and the spec %j, whether a VM looks for a kept disk', (choice, spec, expected) => {
   expect(looksForKeptDisk(vmWith(choice, spec))).toBe(expected);
+});
+
+test('a VM from a backup gets the disk of that backup back, and restores nothing', () => {
+  const vm = vmWith(undefined, { image: { backup: 'monday' } });
+  const from = (backup: string) => kept('a', {}, { image: identifyImage({ backup }) });
+  expect(chooseKeptDisk(vm, [from('monday')])).toEqual(from('monday').disk);
+  expect(chooseKeptDisk(vm, [from('sunday')])).toEqual(asks('another image'));
+  expect(backupToRestore(withKeptDisk(vm, from('monday').disk))).toBeUndefined();
+  expect(identifyImage({ ...computeNode('db').spec.image, backup: 'monday' })).toBe(OWNER.image);
+});
+
+test('the choice of a restore holds for its VM, and not for a copy of that object', () => {
+  const created = vmWith(NEW_DISK_ONCE);
+  const bound = vmWith(bindChoice(created)[ROOT_DISK_ANNOTATION]);
+  const copy = { ...bound, metadata: { ...bound.metadata, uid: 'another' } };
+  expect([created, bound, copy].map(looksForKeptDisk)).toEqual([false, false, true]);
+  expect(chooseKeptDisk(copy, [kept('a')])).toEqual(kept('a').disk);
+});
+
+const IN_CLAIM = kept('a', {
+  disk: { name: 'a', namespace: 'default', claimName: 'a', storageClass: 'slow', owner: OWNER },
+});
+
+test.each<[object, EarlierDisk, object | undefined]>([
+  [{}, IN_CLAIM, IN_CLAIM.disk],
+  [{ storageClassName: 'slow' }, IN_CLAIM, IN_CLAIM.disk],
+  [{ storageClassName: 'fast' }, IN_CLAIM, asks('spec.root.storageClassName')],
+  [{ storage: 'NodeLocal' }, IN_CLAIM, asks('has the storage PersistentVolumeClaim')],
+  [{ storageClassName: 'fast' }, kept('a'), asks('has the storage NodeLocal')],
+])('a new VM with the root %j takes only a disk on such storage', (root, disk, expected) => {
+  expect(chooseKeptDisk(vmWith(undefined, { root }), [disk])).toEqual(expected);
+});
+
+test.each([
+  [undefined, undefined, 'Bridge'],
+  [undefined, 'Nat', 'Nat'],
+  ['Nat', undefined, 'Nat'],
+])('a VM with the mode %s, on a disk with the record %s, gets %s', (mode, networkMode, expected) => {
+  const vm = withKeptDisk(vmWith(undefined, { network: { mode } }), kept('a', {}, { networkMode }).disk);
+  expect(networkModeOf(vm)).toBe(expected);
 });
 
 test('a disk that is taken back is never imported again, and is erased only once the VM has had it', () => {

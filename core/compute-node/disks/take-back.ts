@@ -3,7 +3,8 @@ import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateList } from '../../util/truncate.ts';
-import { ROOT_DISK_ANNOTATION } from '../names.ts';
+import { requestedStorageOf } from '../defaults.ts';
+import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
 import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
 import { isMover } from './mover.ts';
 import { identifyImage } from './owner.ts';
@@ -21,12 +22,27 @@ export const WAITING_FOR_DISK = 'WaitingForDisk';
 const NEW = 'new';
 const MAX_NAMED = 4;
 
-export const choiceOf = ({ metadata }: ComputeNode): string | undefined => metadata.annotations?.[ROOT_DISK_ANNOTATION];
+export function choiceOf({ metadata: { annotations, uid } }: ComputeNode): string | undefined {
+  const choice = annotations?.[ROOT_DISK_ANNOTATION];
+  if (!choice?.startsWith(NEW_DISK_ONCE)) return choice;
+  return [NEW_DISK_ONCE, `${NEW_DISK_ONCE}-${uid}`].includes(choice) ? NEW : undefined;
+}
+
+/** The annotation that ties `NEW_DISK_ONCE` to this object, whose UID its creator could not know. */
+export const bindChoice = ({ metadata: { annotations, uid } }: ComputeNode): Record<string, string> =>
+  annotations?.[ROOT_DISK_ANNOTATION] === NEW_DISK_ONCE ? { [ROOT_DISK_ANNOTATION]: `${NEW_DISK_ONCE}-${uid}` } : {};
+
+/** The VM as its first placement should see it. It restores no backup, and without a mode it has that of the disk. */
+export function withKeptDisk<T extends ComputeNode>(vm: T, disk: Disk | undefined): T {
+  if (disk === undefined) return vm;
+  const network = { ...vm.spec.network, mode: vm.spec.network.mode ?? disk.owner?.networkMode ?? 'Bridge' };
+  return { ...vm, spec: { ...vm.spec, network }, status: { ...vm.status, diskOrigin: {}, restore: undefined } };
+}
 
 /** False if the VM has said which data it wants. */
 export function looksForKeptDisk(vm: ComputeNode): boolean {
   const { spec, status } = vm;
-  if (status?.placement !== undefined || usesExistingDisk(vm) || spec.image?.backup !== undefined) return false;
+  if (status?.placement !== undefined || usesExistingDisk(vm)) return false;
   return choiceOf(vm) === undefined ? spec.deletionPolicy !== 'Delete' : choiceOf(vm) !== NEW;
 }
 
@@ -82,6 +98,10 @@ function explainDifference(vm: ComputeNode, { disk }: EarlierDisk): string | und
   const { image, uuid } = disk?.owner ?? {};
   if (image === undefined) return 'has no record of its image';
   if (image !== identifyImage(vm.spec.image)) return 'is from another image than spec.image';
+  const storage = disk?.diskId === undefined ? 'PersistentVolumeClaim' : 'NodeLocal';
+  if ((requestedStorageOf(vm) ?? storage) !== storage) return `has the storage ${storage}, unlike spec.root`;
+  if ((vm.spec.root.storageClassName ?? disk?.storageClass) !== disk?.storageClass)
+    return 'has another StorageClass than spec.root.storageClassName';
   return (vm.spec.uuid ?? uuid) === uuid ? undefined : 'has another UUID than spec.uuid';
 }
 

@@ -140,6 +140,7 @@ rules:
     resources:
       - namespaces
     verbs:
+      - get
       - create
 ---
 apiVersion: rbac.authorization.k8s.io/v1

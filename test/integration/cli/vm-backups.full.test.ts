@@ -92,6 +92,7 @@ test('restore says whose data it is, and waits until the VM runs', async () => {
   await eventually('the VM exists', () => setStatus('computenode/db', { phase: 'Running' }));
   expect(await result).toContain(`VM ${NAMESPACE}/db (UUID ${UUID}) as of 2020-03-01T04:00:10Z`);
   expect(await result).toContain('computenode/db restored');
+  expect(await admin.kubectl('get', 'computenode/db', '-o=yaml')).toContain('root-disk: new-once');
   await expect(holdfast('vm restore monday')).rejects.toThrow(/computenode\/db already exists.*--name/);
 });
 

@@ -2,10 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { DEFINITION_ANNOTATION, NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { DEFAULT_CLASS_ANNOTATION } from '../../../tools/devstack/real-nodes/volumes.ts';
 import { MINIMAL } from '../../support/fixtures/compute-nodes.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
+import { addBackup, createRepository } from './restore-fixture.ts';
 
 let plane: ControlPlane;
 beforeAll(async () => {
@@ -34,12 +36,12 @@ async function replaceVm(name: string) {
 
 test('a default StorageClass gives new VMs a claim, and a replaced manifest changes no existing VM', async () => {
   await applyVm('default', 'early');
-  await applyVm('default', 'old', { root: { storage: 'NodeLocal' }, network: { mode: 'Bridge' } });
-  const early = await plane.whenStatus('early', { ...RUNNING, rootStorage: 'NodeLocal', firstNetworkMode: 'Nat' });
+  await applyVm('default', 'old', { root: { storage: 'NodeLocal' }, network: { mode: 'Nat' } });
+  const early = await plane.whenStatus('early', { ...RUNNING, rootStorage: 'NodeLocal' });
   const old = await plane.whenStatus('old', RUNNING);
   await plane.controllers[0]!.kill();
   // 0.9 stored its defaults in the spec, and nothing in the status.
-  const status = JSON.stringify({ status: { rootStorage: null, firstNetworkMode: null } });
+  const status = JSON.stringify({ status: { rootStorage: null } });
   await plane.kubectl('patch', 'computenode/old', '--subresource=status', '--type=merge', `--patch=${status}`);
   await plane.apply({
     apiVersion: 'storage.k8s.io/v1',
@@ -59,8 +61,53 @@ test('a default StorageClass gives new VMs a claim, and a replaced manifest chan
   const conditions = expect.not.arrayContaining([expect.objectContaining({ type: 'RestartRequired', status: 'True' })]);
   for (const [name, { placement, podName }] of Object.entries({ early, old }))
     await plane.whenStatus(name, { ...RUNNING, placement, podName, bootCount: 1, conditions });
-  expect(await plane.holdfast('get', 'vm/old')).toMatch(/Disk: +NodeLocal.*Network: +Bridge/s);
+  expect(await plane.holdfast('get', 'vm/old')).toMatch(/Disk: +NodeLocal.*Network: +Nat/s);
   expect(await plane.kubectl('get', 'pvc', '-o=name')).toMatch(/^\S+\/vm-new-\w+\n?$/);
+});
+
+test('the claim that a controller of 0.9 gave a VM without a storage is found, and its directory lets the disk grow', async () => {
+  const { podName = '' } = await plane.whenStatus('new', RUNNING);
+  const status = JSON.stringify({ status: { rootStorage: null } });
+  await plane.kubectl('patch', 'computenode/new', '--subresource=status', '--type=merge', `--patch=${status}`);
+  await plane.patchVm('new', { root: { sizeGiB: 40 } });
+  await plane.whenStatus('new', { ...RUNNING, rootStorage: CLAIM, podName });
+  const readDefinition = async () =>
+    JSON.parse((await plane.get('pod', podName)).metadata.annotations[DEFINITION_ANNOTATION]);
+  await expect.poll(readDefinition).toMatchObject({ growToGiB: 40 });
+});
+
+test('a VM that is created again keeps its mode, and asks before it ignores another storage', async () => {
+  await plane.patchVm('new', { network: { mode: 'Bridge' }, restart: { id: 'a' } });
+  const { podName: claimName } = await plane.whenStatus('new', {
+    ...RUNNING,
+    placement: { machine: { networkMode: 'Bridge' } },
+  });
+  await expect.poll(() => plane.kubectl('get', 'pvc', '-o=yaml')).not.toContain('Nat');
+  await plane.deleteVms('new');
+  await applyVm('default', 'new', { root: { storage: 'NodeLocal' } });
+  await plane.whenStatus('new', { reason: 'DiskChoiceNeeded', ...saying('unlike spec.root') });
+  await replaceVm('new');
+  await plane.whenStatus('new', { ...RUNNING, placement: { claimName, machine: { networkMode: 'Bridge' } } });
+});
+
+test('a VM from a backup asks before it passes over a kept disk, and restores nothing onto that', async () => {
+  const { claimName } = (await plane.whenStatus('new', RUNNING)).placement!;
+  const choose = (choice: string | undefined) => ({
+    namespace: 'default',
+    name: 'new',
+    annotations: { [ROOT_DISK_ANNOTATION]: choice },
+  });
+  const manifest = manifestOf('default', 'new', { image: { backup: 'db-1' } });
+  await Promise.all([plane.deleteVms('new'), createRepository(plane)]);
+  await addBackup(plane, 1, []);
+  await plane.apply({ ...manifest, metadata: choose(NEW_DISK_ONCE) });
+  await plane.whenStatus('new', { placement: { state: 'Reserved' }, restore: { backup: 'db-1' } });
+  const { annotations } = (await plane.get('computenode', 'new')).metadata;
+  await plane.deleteVms('new');
+  await plane.apply({ ...manifest, metadata: choose(annotations[ROOT_DISK_ANNOTATION]) });
+  await plane.whenStatus('new', { reason: 'DiskChoiceNeeded', restore: { backup: 'db-1' } });
+  await plane.apply({ ...manifest, metadata: choose(claimName) });
+  expect(await plane.whenStatus('new', { placement: { claimName, state: 'Bound' } })).not.toHaveProperty('restore');
 });
 
 test('a VM whose claim gets no volume, or is refused, names the way out and takes it', async () => {

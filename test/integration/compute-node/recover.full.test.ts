@@ -174,7 +174,7 @@ test('the old node pulls nothing back, and a new pod gets the new claim', async 
 });
 
 test('a VM that is created again gets its replaced claim only once the user says so', async () => {
-  await plane.createVm('db', { dataDisks: [{ name: 'local', claimName: 'local' }] });
+  await plane.createVm('db', { deletionPolicy: 'Delete', dataDisks: [{ name: 'local', claimName: 'local' }] });
   const { message } = await plane.whenStatus('db', { reason: 'DiskAmbiguous' });
   const [, annotation, claims] = /remove the annotation (\S+) from (.*)/.exec(message!)!;
   await plane.kubectl('annotate', 'pvc', ...claims!.split(' and '), `${annotation}-`);

@@ -135,7 +135,8 @@ const PLACEMENT = {
   placedAt: '2026-01-01T00:00:00Z',
 };
 const PLACED_BY_0_9 = { placement: PLACEMENT };
-const PLACED = { placement: PLACEMENT, rootStorage: 'PersistentVolumeClaim', firstNetworkMode: 'Nat' };
+const withMode = (networkMode: string) => ({ ...PLACEMENT, machine: { vcpus: 1, memoryMiB: 128, networkMode } });
+const PLACED = { placement: withMode('Nat'), rootStorage: 'PersistentVolumeClaim' };
 
 test.each([
   [
@@ -143,6 +144,12 @@ test.each([
     PLACED_BY_0_9,
     { root: { storage: 'NodeLocal' }, network: { mode: 'Bridge', addressing: 'Static' } },
     { root: null, network: { mode: null } },
+  ],
+  [
+    'drop the mode that it has',
+    { placement: withMode('User') },
+    { network: { mode: 'User' } },
+    { network: { mode: null } },
   ],
   ['write the defaults of 0.9 out', PLACED_BY_0_9, {}, { root: { storage: 'NodeLocal' }, network: { mode: 'Bridge' } }],
   ['write the values in effect out', PLACED, {}, { root: { storage: CLAIM.storage }, network: { mode: 'Nat' } }],

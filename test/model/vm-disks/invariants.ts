@@ -124,7 +124,7 @@ export function checkBoot(world: World, guest: Guest, volume: Volume) {
 export function checkFirstDisk(cluster: Cluster, vm: ComputeNode) {
   const { world } = cluster;
   const { metadata, spec, status } = vm;
-  if ((spec.root.disk ?? spec.root.claimName ?? spec.image?.backup) !== undefined) return;
+  if ((spec.root.disk ?? spec.root.claimName) !== undefined) return;
   const choice = metadata.annotations?.[ROOT_DISK_ANNOTATION];
   const [guest, volume] = [world.guestOf(vm), cluster.volumeOf(vm)];
   const kept = world
@@ -133,7 +133,7 @@ export function checkFirstDisk(cluster: Cluster, vm: ComputeNode) {
     .filter(
       (each) => isLastCopy(world, each) && !isDiscarded(each) && each.takenBy === undefined && each.bootCount > 0,
     );
-  const wantsNew = choice === undefined ? spec.deletionPolicy === 'Delete' : choice === 'new';
+  const wantsNew = choice === undefined ? spec.deletionPolicy === 'Delete' : choice.startsWith('new');
   if (volume?.data === undefined) {
     if (!wantsNew && kept.length > 0) world.violate(`${metadata.name} gets a new disk beside ${describe(kept[0]!)}`);
     return;

@@ -1,6 +1,6 @@
 /** The owner of two VMs: `db`, which writes all the time and is backed up, and `archive`, which is stopped. */
 import { randomUUID } from 'node:crypto';
-import { ABANDON_ANNOTATION, NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { ABANDON_ANNOTATION, NAME_LABEL, ROOT_DISK_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -103,10 +103,12 @@ export class Guests implements Client {
   }
 
   /** `archive` has the default `migration`, with which a stopped VM must leave a drained node too. */
+  /** With a new disk, even if a VM of that name has left one. */
   async create({ name }: GuestVm): Promise<void> {
     const dbSpec = { ...readFirstVmSettings(), image: { containerDisk: BUSY_GUEST_IMAGE } };
     const [labels, spec] = name === this.db.name ? [BACKED_UP, dbSpec] : [{}, {}];
-    await this.#cluster.developer.apply({ ...guestManifest(name, spec), metadata: { name, labels } });
+    const annotations = { [ROOT_DISK_ANNOTATION]: 'new' };
+    await this.#cluster.developer.apply({ ...guestManifest(name, spec), metadata: { name, labels, annotations } });
   }
 
   /**

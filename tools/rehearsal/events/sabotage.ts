@@ -76,7 +76,7 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
       'for file in /data/writes/*; do dd if=/dev/zero of=$file bs=4096 count=1 conv=notrunc,fsync; done',
     );
   }),
-  sabotage('disks', 'the stopped VM is deleted, and its manifest applied again', async ({ guests }) => {
+  sabotage('disks', 'the stopped VM is deleted, and created again with a new disk', async ({ guests }) => {
     await guests.archive.delete();
     await guests.create(guests.archive);
   }),

@@ -171,7 +171,7 @@ status:
     failures: 1
     lastCommandAt: "2026-01-01T00:00:00.123Z"
   diskAliases: [vm-db-0b9d6f0e]
-  diskOrigin: { image: 5c7b9d, period: c4f1a2b3 }
+  diskOrigin: { image: 5c7b9d, period: c4f1a2b3, networkMode: Nat }
   restore: &restore
     id: c4f1a2b3
     backup: db-monday
