@@ -18,7 +18,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { isRepeatedCommand, REPEATED_COMMAND } from '../repeated-command.ts';
 import type { VmPorts } from './ports.ts';
-import { findRefusedClaim, readInPlaceInput } from './restore/in-place.ts';
+import { findRefusedClaim, findRefusedExpansion, readInPlaceInput } from './restore/in-place.ts';
 import { findBackup } from './restore/recover.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
@@ -59,9 +59,14 @@ export async function recordCommand(
 }
 
 async function checkClaims(ports: VmPorts, vm: ComputeNode, command: VmCommand, result: Applied): Promise<Applied> {
-  if (typeof result === 'string' || command.name !== 'restore' || result.sequence === vm.status?.recovery?.sequence)
+  if (typeof result === 'string' || !isRestoreCommand(command) || result.sequence === vm.status?.recovery?.sequence)
     return result;
-  return (await findRefusedClaim(ports, vm, command.backup)) ?? result;
+  if (result.change.recovery?.phase === 'Cancelled') return result;
+  const refusal =
+    command.name === 'restore'
+      ? await findRefusedClaim(ports, vm, command.backup)
+      : await findRefusedExpansion(ports, vm);
+  return refusal ?? result;
 }
 
 function eventReasonOf(command: VmCommand): string {

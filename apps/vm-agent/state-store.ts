@@ -5,6 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VmDirectories } from '../../core/compute-node/pod/layout.ts';
 import type { PowerStatus, VmDefinition } from '../../core/compute-node/protocol.ts';
+import { parseJson } from '../../core/util/parse-json.ts';
 import { BackgroundWriter } from '../agent-common/background-writer.ts';
 import { AgentError } from '../agent-common/failure.ts';
 import { describeOwner, writeOwnerFile } from './disk/owner-file.ts';
@@ -78,6 +79,11 @@ export class StateStore {
   flush(timeoutMs: number): Promise<boolean> {
     return this.#writer.flush(timeoutMs);
   }
+}
+
+/** The `storageOf` each data disk with which a guest last booted from this directory. */
+export function readBootedDataDisks(directory: string): string[] {
+  return parseJson<StoredState>(String(readShared(join(directory, STATE_FILE))))?.power?.dataDisks ?? [];
 }
 
 /** Node has no flock(2). The lock belongs to the open file, so it remains after the flock program exits. */

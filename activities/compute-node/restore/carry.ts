@@ -1,38 +1,62 @@
 /** Carries the data disks beside a VM's earlier root disk over to its current one. */
 import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
-import { TASK_CONTAINERS } from '../../../core/compute-node/names.ts';
 import { carryPodRef, renderCarryPod } from '../../../core/compute-node/pod/carry-pod.ts';
 import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
-import { containerStatusOf } from '../../../core/pods/containers.ts';
+import { type CarryFailure, findCarryFailure, resolveCarryFailure } from '../../../core/compute-node/restore/carry.ts';
 import { isTerminal } from '../../../core/pods/predicates.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { ensure, remove } from '../../../kubernetes/idempotent-writes.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { withLimitRanges } from '../../limit-ranges.ts';
 import { StepError } from '../../step-runner.ts';
-import { writeStatus } from '../status.ts';
+import { recordVmEvent, writeStatus } from '../status.ts';
 import { findVolumeClaim, type StepContext } from './steps.ts';
 
 /** The workflow repeats the step until `filesToCarry` is gone. @throws StepError while the copy fails. */
 export async function carryDataFiles(context: StepContext): Promise<void> {
-  const { ports, vm } = context;
+  const { ports, connection, vm, instance } = context;
   const { recovery } = vm.status;
   if (recovery?.earlier === undefined) return;
   const { earlier } = recovery;
   const { claimName } = rootDiskOf(vm, earlier.placement);
-  // The loss of that claim can be the reason for the restore.
+  const store = (filesToCarry?: string[]): Promise<unknown> =>
+    writeStatus(ports, vm, { ...vm.status, recovery: { ...recovery, earlier: { ...earlier, filesToCarry } } });
+  const refusal = await expandClaim(context);
   const isGone = claimName !== undefined && (await findVolumeClaim(context, claimName)) === undefined;
-  if (!isGone && !(await runPod(context, earlier))) return;
-  const carried = { ...recovery, earlier: { ...earlier, filesToCarry: undefined } };
-  await writeStatus(ports, vm, { ...vm.status, recovery: carried });
+  const outcome = isGone
+    ? { problem: `PersistentVolumeClaim ${claimName}, which had the data disks, is gone`, isLasting: true }
+    : await runPod(context, earlier);
+  if (outcome === undefined) return;
+  if (outcome === 'succeeded') return void (await store());
+  const problem = refusal === undefined ? outcome.problem : `${outcome.problem}. ${refusal}`;
+  const { rest, ...cause } = resolveCarryFailure(vm, { ...outcome, problem });
+  if (rest === undefined) throw new StepError(cause);
+  // The pod has the earlier names as its arguments.
+  const pod = instance.pod && (await findObject(connection.client, pods, carryPodRef(instance.pod)));
+  if (pod !== undefined) await remove(connection.client, pods, pod.metadata, { uid: pod.metadata.uid });
+  await store(rest.length === 0 ? undefined : rest);
+  recordVmEvent(ports, vm, 'Warning', cause);
 }
 
-/** Returns whether the pod has succeeded. It is deleted first, and one that is created again finds its work done. */
-async function runPod({ connection: { client }, vm, instance }: StepContext, earlier: EarlierDisks): Promise<boolean> {
+/** The claim that an undo returns to is too small for a disk that has grown. Returns a refusal, as the files may still fit. */
+async function expandClaim({ connection, vm, instance }: StepContext): Promise<string | undefined> {
+  try {
+    await connection.provider.expandClaim(vm, instance);
+    return undefined;
+  } catch (error) {
+    if (error instanceof StepError) return error.message;
+    throw error;
+  }
+}
+
+/** Undefined while the pod works. One that has succeeded is deleted first, and finds its work done if it is created again. */
+async function runPod(
+  { ports, connection: { client }, vm, instance }: StepContext,
+  earlier: EarlierDisks,
+): Promise<'succeeded' | CarryFailure | undefined> {
   const { pod: owner, runtime } = instance;
-  if (owner === undefined || runtime === undefined) return false;
+  if (owner === undefined || runtime === undefined) return undefined;
   const ref = carryPodRef(owner);
   const pod = await findObject(client, pods, ref);
   if (pod === undefined) {
@@ -42,19 +66,13 @@ async function runPod({ connection: { client }, vm, instance }: StepContext, ear
       (limitRanges) => ensure(client, pods, renderCarryPod({ vm, earlier, owner, runtime, limitRanges })),
       `Pod ${ref.name}`,
     );
-    return false;
+    return undefined;
   }
   // An undo gives the VM's pod an earlier name again.
   const isOwn = pod.metadata.ownerReferences?.[0]?.uid === owner.metadata.uid;
   if (!isOwn || isTerminal(ownTaskPod(pod))) await remove(client, pods, ref, { uid: pod.metadata.uid });
-  if (isOwn && ownTaskPod(pod).status?.phase === 'Succeeded') return true;
-  const problem = isOwn ? findProblem(pod) : undefined;
-  if (problem === undefined) return false;
-  throw new StepError({ reason: 'CopyFailed', message: `Pod ${ref.name} cannot copy the data disks: ${problem}` });
-}
-
-function findProblem(pod: Pod): string | undefined {
-  const { state, lastState } = containerStatusOf(pod, TASK_CONTAINERS.carry) ?? {};
-  const end = state?.terminated ?? lastState?.terminated;
-  return end?.exitCode ? end.message || end.reason : (state?.waiting?.message ?? pod.status?.message);
+  if (!isOwn) return undefined;
+  return ownTaskPod(pod).status?.phase === 'Succeeded'
+    ? 'succeeded'
+    : findCarryFailure(vm, instance, pod, ports.nowMs());
 }

@@ -4,6 +4,7 @@ import { indexHolders, listDisksOf, rootDiskOf } from '../../../core/compute-nod
 import { replacementAccessModes } from '../../../core/compute-node/disks/sharing.ts';
 import { DISK_OWNER_ANNOTATION, instanceName } from '../../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
+import { findUndoShortageGiB } from '../../../core/compute-node/restore/carry.ts';
 import {
   describeEarlierDisks,
   formatUndoCommand,
@@ -33,6 +34,7 @@ import { StepError } from '../../step-runner.ts';
 import { listOtherVms, readPlacementInput } from '../inventory.ts';
 import type { VmPorts } from '../ports.ts';
 import { stopErasure } from '../qemu/erasure.ts';
+import { volumeClaimResources } from '../qemu/objects.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
 import { findBackup } from './recover.ts';
 import { findVolumeClaim, type StepContext } from './steps.ts';
@@ -80,6 +82,32 @@ export async function findRefusedClaim(
     }
   }
   return undefined;
+}
+
+/** Finds, while the guest still runs, that the claim to which an undo returns cannot hold the data disks. */
+export async function findRefusedExpansion(ports: VmPorts, vm: ComputeNode): Promise<string | undefined> {
+  const earlier = undoableDisks(vm);
+  if (earlier === undefined || !isPlaced(vm) || restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
+  const access = ports.clusters.find(vm.status.placement);
+  const { claimName: name } = rootDiskOf(vm, earlier.placement);
+  if (access.kind !== 'connected' || name === undefined) return undefined;
+  const { client, cache } = access.connection;
+  const { namespace = '' } = vm.metadata;
+  const claim = cache.storage.findVolumeClaim(namespace, name);
+  const sizeGiB = claim && findUndoShortageGiB(vm as PlacedVm, earlier, claim);
+  if (claim === undefined || sizeGiB === undefined) return undefined;
+  const refusal = `The restore cannot be undone: PersistentVolumeClaim ${name} needs ${sizeGiB}Gi for the data disks that keep their data. Expand it, or remove the entries of those that are new or have grown`;
+  if (!claim.isManaged) return refusal;
+  try {
+    const resources = volumeClaimResources(Math.max(sizeGiB, Math.ceil(claim.requestMiB / 1024)));
+    await client.patch(persistentVolumeClaims, { namespace, name }, mergePatch({}, { spec: { resources } }), {
+      dryRun: true,
+    });
+    return undefined;
+  } catch (error) {
+    if (!isApiError(error, 'forbidden', 'invalid')) throw error;
+    return `${refusal}. The API server says: ${error.message}`;
+  }
 }
 
 /** The VM has no pod. If the request can no longer be met, it gets one again, on the disks that it has. */

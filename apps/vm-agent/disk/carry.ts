@@ -1,13 +1,16 @@
 /** Copies data disk files from the storage of one root disk to that of another. No guest runs on either meanwhile. */
-import { constants, existsSync } from 'node:fs';
-import { copyFile, rm, stat, writeFile } from 'node:fs/promises';
+import { constants, existsSync, statSync } from 'node:fs';
+import { copyFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { storageOf } from '../../../core/compute-node/disks/data-disk-kinds.ts';
+import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import { AgentError } from '../../agent-common/failure.ts';
 import { fsync, renameDurably } from '../files.ts';
-import { tryLock } from '../state-store.ts';
+import { readBootedDataDisks, tryLock } from '../state-store.ts';
 import { findShortage, measureSpace } from '../transfer/target/space.ts';
 import { diskField } from './data-disks.ts';
-import { dataFile, listDataFiles } from './data-files.ts';
+import { allocatedBytes, dataFile } from './data-files.ts';
+import { findRootDisk } from './root-disk.ts';
 
 /** The pod that keeps a deleted VM's disk removes `import.*`. */
 const PARTIAL_FILE = 'import.carried';
@@ -20,13 +23,20 @@ export async function carryDataFiles(from: string, to: string, id: string, names
   // The pod that had the lock may just have ended.
   if (existsSync(marker)) return;
   const partial = join(to, PARTIAL_FILE);
-  // A disk gets its file at its first boot, so a name may have none.
-  for (const name of (await listDataFiles(from)).filter((each) => names.includes(each))) {
+  for (const name of names) {
     const [source, target] = [dataFile(from, name).path, dataFile(to, name).path];
-    // The storage need not have room for two versions of a disk. The source has the newer one.
-    for (const path of [partial, target]) await rm(path, { force: true });
-    const shortage = findShortage(measureSpace(to), (await stat(source)).size);
+    const size = statSync(source, { throwIfNoEntry: false })?.size;
+    if (size === undefined) {
+      // A disk gets its file at its first boot, so a name may have none.
+      if (findRootDisk(from) !== undefined && !readBootedDataDisks(from).includes(storageOf({ name }))) continue;
+      throw new AgentError(DISK_MISSING, `${diskField(name)}: the earlier storage has lost its file`);
+    }
+    await rm(partial, { force: true });
+    const space = measureSpace(to);
+    const shortage = findShortage({ ...space, freeBytes: space.freeBytes + allocatedBytes(target) }, size);
     if (shortage) throw new AgentError('NoSpace', `${diskField(name)}: ${shortage.message}`);
+    // The older version goes first only if the storage has no room for both.
+    if (findShortage(space, size)) await rm(target, { force: true });
     await copyFile(source, partial, constants.COPYFILE_FICLONE);
     await renameDurably(partial, target);
   }

@@ -1,8 +1,20 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { describeWith } from '../../../test/support/prerequisites.ts';
+import { onPath } from '../../../tools/devstack/prerequisites.ts';
 import { type PreparedDisk, prepareDataDisk } from './data-disks.ts';
+import { inspectImage } from './inspect.ts';
 
 interface Claim {
   directory: string;
@@ -77,3 +89,22 @@ test('a disk that the pod has not mounted is not created', async () => {
   rmSync(claim.directory, { recursive: true });
   await expect(claim.prepare(16)).rejects.toThrow('spec.dataDisks[data]: the pod has no volume');
 });
+
+describeWith(
+  [onPath('qemu-img', 'the VM agent', 'Debian package qemu-utils')],
+  'a new file beside the root disk',
+  () => {
+    test('gets its full size only if the claim has room for all disks', async () => {
+      const { directory: state } = claimWith({ 'root.raw': '' });
+      const create = async (name: string, growToMiB?: number): Promise<number> => {
+        const disk = { name, volumeMode: 'Filesystem', sizeMiB: 16, growToMiB } as const;
+        const { path } = await prepareDataDisk(disk, { state, dataDisks: state }, false);
+        return (await inspectImage(path, name)).virtualBytes / 2 ** 20;
+      };
+      expect(await create('fits')).toBe(16);
+      const { blocks, bsize } = statfsSync(state);
+      truncateSync(join(state, 'root.raw'), blocks * bsize);
+      expect([await create('capped'), await create('allowed', 16)]).toEqual([1, 16]);
+    });
+  },
+);

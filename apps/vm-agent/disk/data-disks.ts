@@ -8,7 +8,7 @@ import { AgentError, messageOf } from '../../agent-common/failure.ts';
 import { fsync, renameDurably } from '../files.ts';
 import { runProgram } from '../network/run-program.ts';
 import { checkDisk } from './check.ts';
-import { dataFile } from './data-files.ts';
+import { dataFile, measureUnallocatedBytes } from './data-files.ts';
 import { claimDisk, findRootDisk, type RootDisk, supportsDirectIo } from './root-disk.ts';
 
 export interface PreparedDisk extends RootDisk {
@@ -71,9 +71,16 @@ async function ensureBesideRoot(disk: DataDisk, { state }: Directories, wasBoote
   if (wasBooted)
     throw lostDisk(disk.name, `the storage of spec.root had the file ${basename(file.path)}, which is gone`);
   const partial = join(state, 'import.data-disk');
-  await createQcow2(partial, (disk.sizeMiB ?? 0) * MIB);
+  // Without `growToMiB`, the claim is too small for all disks, and a full one pauses the guest. The rest comes as growth.
+  const roomMiB = disk.growToMiB ?? (await measureFreeMiB(state, await measureUnallocatedBytes(state)));
+  await createQcow2(partial, Math.min(disk.sizeMiB ?? 0, Math.max(1, roomMiB)) * MIB);
   await renameDurably(partial, file.path);
   return file;
+}
+
+async function measureFreeMiB(directory: string, reservedBytes = 0): Promise<number> {
+  const { bavail, bsize } = await statfs(directory);
+  return Math.floor((bavail * bsize * USABLE_FRACTION - reservedBytes) / MIB);
 }
 
 /** Replaces a file that exists. */
@@ -99,8 +106,7 @@ async function ensureInClaim(disk: DataDisk, { dataDisks }: Directories, wasBoot
  * another pod that has the same claim, and would leave a temporary file if the agent is killed.
  */
 async function createDisk(directory: string, field: string, maxMiB: number = Number.POSITIVE_INFINITY): Promise<void> {
-  const { bavail, bsize } = await statfs(directory);
-  const sizeMiB = Math.min(maxMiB, Math.floor((bavail * bsize * USABLE_FRACTION) / MIB));
+  const sizeMiB = Math.min(maxMiB, await measureFreeMiB(directory));
   if (sizeMiB < 1) throw new AgentError('NoSpace', `${field}: the claim has no space for a disk`);
   const file = await open(claimDisk(directory).path, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW);
   try {

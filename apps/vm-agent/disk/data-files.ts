@@ -1,10 +1,10 @@
 /** The files of the data disks that have no claim. They are beside the root disk, also after their entries were removed. */
-import { constants } from 'node:fs';
+import { constants, statSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DataDiskFile } from '../../../core/compute-node/protocol.ts';
 import { dataDiskFile } from '../../../core/restic/record.ts';
-import { GIB, type RootDisk } from './root-disk.ts';
+import { findRootDisk, GIB, type RootDisk } from './root-disk.ts';
 
 const DATA_FILE = /^data-([a-z0-9-]{1,20})\.qcow2$/;
 const QCOW2_SIZE_OFFSET = 24;
@@ -23,14 +23,27 @@ export const listDataFiles = async (directory: string): Promise<string[]> =>
   (await readdir(directory)).flatMap((file) => dataDiskOfFile(file) ?? []).toSorted();
 
 /** qemu-img would cost a process for each look. */
-async function readSizeGiB({ path }: RootDisk): Promise<number> {
+async function readVirtualBytes({ path, format }: RootDisk): Promise<number> {
+  if (format === 'raw') return statSync(path).size;
   const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
     const { buffer } = await file.read(Buffer.alloc(8), 0, 8, QCOW2_SIZE_OFFSET);
-    return Math.ceil(Number(buffer.readBigUInt64BE()) / GIB);
+    return Number(buffer.readBigUInt64BE());
   } finally {
     await file.close();
   }
+}
+
+/** 0 for a file that does not exist. */
+export const allocatedBytes = (path: string): number => (statSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * 512;
+
+/** How much more space the root disk and the files beside it take once a guest has filled them. */
+export async function measureUnallocatedBytes(directory: string): Promise<number> {
+  const files = (await listDataFiles(directory)).map((name) => dataFile(directory, name));
+  let bytes = 0;
+  for (const disk of files.concat(findRootDisk(directory) ?? []))
+    bytes += Math.max(0, (await readVirtualBytes(disk)) - allocatedBytes(disk.path));
+  return bytes;
 }
 
 /** A restic pod or a user can add and remove files at any time. */
@@ -54,8 +67,10 @@ export class DataFileWatch {
     try {
       const files: DataDiskFile[] = [];
       // A file that cannot be read is still there. The boot that needs it says what is wrong.
-      for (const name of await listDataFiles(this.#directory))
-        files.push({ name, sizeGiB: await readSizeGiB(dataFile(this.#directory, name)).catch(() => 0) });
+      for (const name of await listDataFiles(this.#directory)) {
+        const bytes = await readVirtualBytes(dataFile(this.#directory, name)).catch(() => 0);
+        files.push({ name, sizeGiB: Math.ceil(bytes / GIB) });
+      }
       this.files = files;
     } finally {
       this.#nextAtMs = performance.now() + REFRESH_MS;

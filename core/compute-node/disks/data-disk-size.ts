@@ -42,11 +42,8 @@ function explainFileSize(vm: PlacedVm, instance: Instance): Cause | undefined {
         message: `spec.dataDisks[${name}].sizeGiB is ${sizeGiB}, but the disk has ${dataFileGiB(vm, name)} GiB and never shrinks`,
       };
   if (listExpectedFiles(vm).length === 0 || hasRoomForDisks(vm, instance)) return undefined;
-  return explainLackOfRoom(
-    vm,
-    instance,
-    'spec.root and spec.dataDisks share a claim, and the guest pauses if that fills up',
-  );
+  const effect = 'spec.root and spec.dataDisks share a claim, so no disk grows, and a new one gets only what is left';
+  return explainLackOfRoom(vm, instance, effect);
 }
 
 /** Why a data disk does not have the size that its claim or its entry asks for. */

@@ -7,6 +7,7 @@ import {
   NOW,
   OPTIONS,
 } from '../../../test/support/fixtures/vm-scenario.ts';
+import { PROTOCOL } from '../agent-protocol.ts';
 import { parseRestoreCommandInput } from '../commands.ts';
 import { diskName, listDisksOf } from '../disks/disk.ts';
 import { findObstacle } from '../migration/eligibility.ts';
@@ -168,4 +169,42 @@ test('a restore in place does not spare a recovery its fence', () => {
   const { vm, instance } = scenario();
   const command = { name: 'recover', node: 'n', backup: 'db-1', atMs: OPTIONS.nowMs + 1 } as const;
   expect(applyRecoverCommand(restored(vm, 'first'), command, instance, BACKUP)).toContain('may still be running');
+});
+
+const MISSING = { state: 'failed', reason: 'DiskMissing' };
+const CACHE = { name: 'cache', sizeGiB: 1 };
+const withCache = (claims: object[], status: object, entries: object[] = [{ ...CACHE, excludeFromBackups: true }]) => ({
+  spec: { dataDisks: entries },
+  placement: { claimName: 'root', machine: { dataDisks: [{ name: 'cache', volumeMode: 'Filesystem' }] } },
+  instance: { claims },
+  runtime: { protocol: PROTOCOL },
+  status,
+});
+
+test.for<[string, boolean, Changes]>([
+  ['is there', false, withCache([{ name: 'root' }], { dataDiskFiles: [CACHE] })],
+  ['went with its claim', true, withCache([], { dataDiskFiles: [CACHE] })],
+  ['was wiped', true, { ...withCache([{ name: 'root' }], {}), agent: MISSING }],
+  ['has not had its first boot', false, withCache([{ name: 'root' }], {})],
+  ['was lost, and removed from the spec', false, withCache([], { dataDiskFiles: [CACHE] }, [])],
+])('a restore with an excluded file that %s is refused: %s', ([, isRefused, changes]) => {
+  expect(apply(changes)).toEqual(
+    isRefused
+      ? expect.stringMatching(/has lost spec.dataDisks\[cache].*remove the entry$/)
+      : expect.objectContaining({ reason: 'Recovering' }),
+  );
+});
+
+test('a restore is refused for a lost claim only if the backup lacks its disk', () => {
+  expect(apply({ ...WITH_DATA, instance: { claims: [] } })).toContain('has lost spec.dataDisks[logs], which');
+});
+
+test('an undo is refused if the file that it would carry back is lost', () => {
+  const changes = withCache([], { dataDiskFiles: [CACHE] });
+  const { status } = completed(
+    restored(scenario({ ...changes, placement: { machine: changes.placement.machine } }).vm, 'j'),
+  );
+  expect(apply({ ...changes, status }, UNDO)).toMatchObject({ recovery: { cause: 'Undo' } });
+  const wiped = { ...status, dataDiskFiles: undefined };
+  expect(apply({ ...changes, status: wiped, agent: MISSING }, UNDO)).toContain('has lost spec.dataDisks[cache]');
 });

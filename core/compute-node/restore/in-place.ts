@@ -21,9 +21,9 @@ import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type Stored
 import { findRestoreObstacle } from './advance.ts';
 import { pendingCarry, withCarry } from './carry.ts';
 import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
-import { checkBackup } from './lost-disks.ts';
+import { checkBackup, describeLoss, listMissingDataDisks } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
-import { beginRestore, bytesOf, listPlacedDisks } from './record.ts';
+import { beginRestore, bytesOf, includesDisk, listPlacedDisks } from './record.ts';
 import { adviseRecovery, describeShutdown, formatRecoverCommand, RECOVERING } from './recover.ts';
 import { restoreStateOf } from './state.ts';
 
@@ -110,18 +110,34 @@ export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: In
   if (cause === 'Undo') {
     const earlier = undoableDisks(vm);
     if (earlier === undefined) return 'The VM has no restore in place to undo';
-    return restoreStateOf(vm).stage === 'copyingInPlace' ? undefined : input.findUndoProblem(earlier);
+    if (restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
+    return input.findUndoProblem(earlier) ?? findLossInUndo(vm, earlier, input.instance);
   }
   const { instance, source } = input;
   if (source.backup !== undefined && source.backup.spec.repository === undefined)
-    return findCopyProblem(vm, source.backup);
+    return findCopyProblem(vm, source.backup) ?? findLossInRestore(vm, source.backup, instance);
   const snapshot = checkBackup(vm, { name: backup, backup: source.backup });
   if ('reason' in snapshot) return snapshot.message;
   if (source.backup?.status?.phase !== 'Completed')
     return `backup: ComputeNodeBackup ${backup} is not Ready: ${source.backup?.status?.message}`;
   const restore = beginRestore('', source.backup);
   const obstacle = restore && findRestoreObstacle(vm, restore, { ...instance, source });
-  return obstacle?.isLasting ? obstacle.message : undefined;
+  return obstacle?.isLasting ? obstacle.message : findLossInRestore(vm, source.backup, instance);
+}
+
+/** A lost disk that the restore does not replace would come back empty. */
+function findLossInRestore(vm: PlacedVm, backup: ComputeNodeBackup, instance: Instance): string | undefined {
+  const base = withoutAttempt(vm, vm.status.placement.placedAt);
+  const lost = listMissingDataDisks(base, instance).filter((disk) => !includesDisk(listDisksIn(base, backup), disk));
+  return lost.length === 0 ? undefined : describeLoss(lost, 'it excludes from backups, or the backup lacks');
+}
+
+/** A lost file that the undo would carry over would come back empty, or with older data. */
+function findLossInUndo(vm: PlacedVm, { placement }: EarlierDisks, instance: Instance): string | undefined {
+  const lost = listMissingDataDisks(vm, instance).filter(
+    ({ dataDisk = '', isBesideRoot }) => isBesideRoot && !listBesideRoot(placement.machine).includes(dataDisk),
+  );
+  return lost.length === 0 ? undefined : describeLoss(lost, 'the restore did not replace');
 }
 
 function findCopyProblem(vm: PlacedVm, backup: ComputeNodeBackup): string | undefined {
@@ -158,11 +174,13 @@ export function listDisksIn(vm: StoredVm, { status }: ComputeNodeBackup): Restor
   );
 }
 
+/** A second attempt replaces the same disks as the first, whose volumes are discarded. */
+const withoutAttempt = (vm: PlacedVm, at: string): PlacedVm =>
+  restoreStateOf(vm).stage === 'copyingInPlace' ? { ...vm, status: toUndoneStatus(vm, at) } : vm;
+
 /** Gives the VM new volumes for the disks of `listDisksIn`. */
 export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identity: Identity): Status {
-  // A second attempt replaces the same disks as the first, whose volumes are discarded.
-  const base =
-    restoreStateOf(vm).stage === 'copyingInPlace' ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
+  const base = withoutAttempt(vm, identity.placedAt);
   const { placement, migration, recovery } = base.status;
   const isInClaim = backup.spec.repository === undefined;
   const lost = listDisksIn(base, backup);

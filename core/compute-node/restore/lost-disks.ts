@@ -8,6 +8,7 @@ import { isPlacedDiskExcluded } from '../backup/disks.ts';
 import { isLocalTo, isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import type { Instance, StoredVm } from '../observation.ts';
+import { DISK_MISSING } from '../protocol.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 
@@ -63,11 +64,8 @@ export function findLostDisks(
   const lost = listLostDisks(vm, instance);
   if (lost === undefined) return { reason: 'ClaimsUnknown', message: `The disks cannot be checked: ${CLAIMS_UNKNOWN}` };
   if (lost.length === 0) return lost;
-  const excluded = lost.filter((disk) => isPlacedDiskExcluded(vm, disk)).map(fieldOf);
-  if (excluded.length > 0)
-    return unusable(
-      `The VM has lost ${excluded.join(', ')}, which it excludes from backups. To recover it without that data, name a new claim, or remove the entry`,
-    );
+  const excluded = lost.filter((disk) => isPlacedDiskExcluded(vm, disk));
+  if (excluded.length > 0) return unusable(describeLoss(excluded, 'it excludes from backups'));
   if (name === undefined)
     return unusable(`backup: the VM needs one, because it has lost ${lost.map(fieldOf).join(', ')}`);
   const snapshot = checkBackup(vm, { name, backup });
@@ -78,6 +76,27 @@ export function findLostDisks(
     : unusable(
         `backup: ComputeNodeBackup ${name} lacks ${missing.join(', ')}. To recover the VM without that data, remove it from the spec`,
       );
+}
+
+/** `reason` says why nothing replaces the disks. */
+export function describeLoss(disks: readonly RestoredDisk[], reason: string): string {
+  const otherwise = disks.some(({ isBesideRoot }) => isBesideRoot) ? '' : ', or name a new claim';
+  return `The VM has lost ${disks.map(fieldOf).join(', ')}, which ${reason}. To go on without that data, remove the entry${otherwise}`;
+}
+
+/** The data disks that are known to be gone from a node that works. The pod that carries a file finds any other loss. */
+export function listMissingDataDisks(
+  vm: StoredVm,
+  { claims, agent }: Pick<Instance, 'claims' | 'agent'>,
+): RestoredDisk[] {
+  const { placement, dataDiskFiles = [] } = vm.status;
+  const isGone = (volume: string): boolean =>
+    claims?.some(({ name, isTerminating }) => name === volume && !isTerminating) === false;
+  return listWantedDisks(vm).filter(({ dataDisk, volume, isBesideRoot }) => {
+    if (!isBesideRoot) return dataDisk !== undefined && isGone(volume);
+    if (!isNodeLocal(vm, placement) && isGone(volume)) return true;
+    return agent?.reason === DISK_MISSING && !dataDiskFiles.some(({ name }) => name === dataDisk);
+  });
 }
 
 const unusable = (message: string): Cause => ({ reason: 'BackupUnusable', message });

@@ -8,7 +8,7 @@ import { rootDiskOf } from '../disks/disk.ts';
 import { hashMachines, listChangedFields } from '../machine-change.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
-import { findLostDisks } from './lost-disks.ts';
+import { findLostDisks, listLostDisks } from './lost-disks.ts';
 import { toRecoveredStatus } from './new-placement.ts';
 import { volumeClaimInUse, wantedNodeOf } from './overrides.ts';
 import { applyRecoverCommand, explainReplacedVolumeClaims } from './recover.ts';
@@ -169,4 +169,21 @@ test('a replaced root claim asks for no edit of the existing VM', () => {
 test('the message of a VM on a dead node has a command that works from any namespace', () => {
   const { vm, instance } = onDeadNode({ metadata: { namespace: 'shop' } });
   expect(planVm(vm, instance, OPTIONS).status.message).toContain('holdfast vm recover db -n shop --node n');
+});
+
+const withFile = (entry: object, placement?: object): Changes => ({
+  spec: { dataDisks: [{ name: 'data', sizeGiB: 1, ...entry }] },
+  placement: { ...placement, machine: { dataDisks: [{ name: 'data', volumeMode: 'Filesystem' }] } },
+});
+
+test('a kept file does not make its unfinished root claim whole', () => {
+  const { vm, instance } = onDeadNode(withFile({}, { claimName: 'c' }), {});
+  const file = { dataDisk: 'data', volume: 'c', isBesideRoot: true };
+  vm.status.restore = { files: BACKUP.status!.snapshot!.files, disks: [{ ...file, isKept: true }] } as never;
+  expect(listLostDisks(vm, instance)).toEqual([{ volume: 'c' }, file]);
+});
+
+test('no new claim is advised for a lost file', () => {
+  const { vm, instance } = onDeadNode(withFile({ excludeFromBackups: true }));
+  expect(applyRecoverCommand(vm, COMMAND, instance, BACKUP)).toMatch(/excludes from backups.*remove the entry$/);
 });

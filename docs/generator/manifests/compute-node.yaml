@@ -10,7 +10,7 @@ spec:
     storage: PersistentVolumeClaim # by default, a directory of the node
     sizeGiB: 20
   network:
-    mode: Nat # allows live migration, unlike the default Bridge
+    mode: Nat # allows live migration, unlike Bridge
   userDataSecretRef: { name: db-cloud-init } # with the key `userdata`
   powerState: Running # or Stopped
   deletionPolicy: Retain # the default; Delete erases the root disk with this object

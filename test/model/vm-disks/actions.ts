@@ -9,6 +9,7 @@ import { erasePodRef, isGated } from '../../../core/compute-node/pod/cleanup-pod
 import { restoreStateOf } from '../../../core/compute-node/restore/state.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { isComplete } from '../../../core/restic/backup.ts';
 import { TAKE_OVER_ANNOTATION } from '../../../core/restic/owner.ts';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -18,7 +19,7 @@ import { BEHAVIOR_LABEL } from '../../integration/compute-node/simulated-transfe
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { FakeClient } from '../../support/fixtures/fake-client.ts';
 import { type Cluster, type Machine, NAMESPACE, POD_GC_MS } from './cluster.ts';
-import { BOTH_FILES, drawDataFiles, toggleDataFile } from './data-files.ts';
+import { BOTH_FILES, drawDataFiles, EXCLUDED, toggleDataFile } from './data-files.ts';
 import { servesBackup } from './drained-backups.ts';
 import { checkDrained, checkRecovery, checkRefusedUndo, WITHOUT_VIRTIO } from './invariants.ts';
 import type { Volume } from './world.ts';
@@ -279,6 +280,7 @@ export const ACTIONS: Record<string, [number, Action]> = {
   'create a VM on a claim': [0, createWith({ root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } })],
   'create a VM on its node': [0, createWith({ root: { storage: 'NodeLocal' } })],
   'create a VM with data disks': [0, createWith({ dataDisks: BOTH_FILES })],
+  'see a backup end': [0, ({ api, name }) => api.list(types.computeNodeBackups).every(isComplete) && name],
   'see a restore end': [
     0,
     onVm(
@@ -292,6 +294,51 @@ export const ACTIONS: Record<string, [number, Action]> = {
       ({ status }) => status?.recovery?.cause === 'Undo' && !status.recovery.earlier && status.phase === 'Running',
       () => true,
     ),
+  ],
+  'add the excluded disk': [
+    0,
+    onVm(
+      ({ spec }) => spec.dataDisks === undefined,
+      ({ api }, { metadata }) => api.update(types.computeNodes, metadata, { spec: { dataDisks: [EXCLUDED] } }),
+    ),
+  ],
+  'see the excluded disk': [
+    0,
+    onVm(
+      ({ status }) => status?.dataDiskFiles?.some(({ name }) => name === EXCLUDED.name),
+      () => true,
+    ),
+  ],
+  'break the excluded disk': [
+    0,
+    onVm(
+      ({ status }) => status?.dataDiskFiles,
+      (cluster, vm) => Object.assign(cluster.volumeOf(vm)!, { unreadableFile: EXCLUDED.name }),
+    ),
+  ],
+  'remove the excluded disk': [
+    0,
+    onVm(
+      ({ spec }) => spec.dataDisks,
+      ({ api, world }, vm) => {
+        const guest = world.guestOf(vm);
+        guest.files = Object.fromEntries(Object.entries(guest.files ?? {}).filter(([name]) => name !== EXCLUDED.name));
+        const dataDisks = vm.spec.dataDisks?.filter(({ name }) => name !== EXCLUDED.name);
+        api.update(types.computeNodes, vm.metadata, { spec: { dataDisks } });
+      },
+    ),
+  ],
+  'see a carry fail': [
+    0,
+    onVm(
+      ({ status }) => status?.reason === 'CopyFailed',
+      () => true,
+    ),
+  ],
+  'see a carry leave a disk': [
+    0,
+    (cluster) =>
+      cluster.world.events.some(({ reason }) => reason === 'DiskLeftBehind') ? cluster.name : void passTime(cluster, 1),
   ],
   'create a VM that names its kept disk': [
     0,

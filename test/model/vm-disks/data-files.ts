@@ -1,14 +1,15 @@
 /** The data disks beside a root disk: what the agents do with their files, and what a guest must find in them. */
 import { listBesideRoot } from '../../../core/compute-node/disks/data-disk-kinds.ts';
+import { TASK_CONTAINERS } from '../../../core/compute-node/names.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { pods } from '../../../kubernetes/resource-types.ts';
+import { persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import type { Cluster } from './cluster.ts';
 import type { Guest, Volume, World } from './world.ts';
 
 const SAVED = { name: 'saved', sizeGiB: 1 };
-const EXCLUDED = { name: 'excluded', sizeGiB: 1, excludeFromBackups: true };
+export const EXCLUDED = { name: 'excluded', sizeGiB: 1, excludeFromBackups: true };
 
 export const BOTH_FILES = [SAVED, EXCLUDED];
 
@@ -69,7 +70,15 @@ export function runCarryPod({ api, world, name: cluster }: Cluster, { metadata, 
       .find(({ name }) => name === (persistentVolumeClaim?.claimName ?? hostPath?.path.split('/').at(-2))),
   );
   const [, id = '', ...names] = spec.containers[0]!.args as string[];
+  if (names.includes(from?.unreadableFile ?? '')) {
+    const state = { terminated: { exitCode: 1, message: 'EIO' } };
+    const containerStatuses = [{ name: TASK_CONTAINERS.carry, state }];
+    return void api.update(pods, metadata, { status: { phase: 'Running', containerStatuses } });
+  }
   if (to !== undefined && !to.carried?.includes(id)) {
+    const claim = api.find(persistentVolumeClaims, { ...metadata, name: to.name });
+    if (claim?.spec?.resources?.requests?.storage !== claim?.status?.capacity?.storage)
+      world.seen.push('a claim was expanded for a carry');
     const copied = Object.entries(from?.files ?? {}).filter(([name]) => names.includes(name));
     Object.assign(to, { files: { ...to.files, ...Object.fromEntries(copied) }, carried: [...(to.carried ?? []), id] });
   }

@@ -112,17 +112,19 @@ function runBudgets(world: World) {
   return drainReplicas(cluster, () => tick(world, [cluster]));
 }
 
-/** Each action waits until it applies. */
+/** Each action waits until it applies. One that begins with "west: " is taken in a second cluster. */
 async function runScript(world: World, script: string[]) {
-  const cluster = new Cluster(world, 'east');
-  for (const name of script) {
+  const isWest = (line: string) => line.startsWith('west: ');
+  const clusters = (script.some(isWest) ? ['east', 'west'] : ['east']).map((name) => new Cluster(world, name));
+  for (const line of script) {
+    const [cluster, name] = [clusters[isWest(line) ? 1 : 0]!, line.replace('west: ', '')];
     for (let ticks = 0; !(await tryAction(cluster, name)); ticks++) {
       if (ticks === SCRIPT_TIMEOUT_TICKS) return world.violate(`the action "${name}" never applies`);
-      await tick(world, [cluster]);
+      await tick(world, clusters);
     }
-    await tick(world, [cluster]);
+    await tick(world, clusters);
   }
-  await finish(world, [cluster]);
+  await finish(world, clusters);
 }
 
 /** Resolves to false if the action does not apply. */

@@ -40,6 +40,21 @@ const SCRIPTS = [
     actions: ['back up', 'restore in place', 'kill a node', 'fence a dead node'],
     situations: ['a node was fenced during a restore'],
   },
+  {
+    name: 'another cluster takes the backups over',
+    actions: [
+      ...[
+        'run the schedule',
+        'see a backup end',
+        'west: take over',
+        'west: wait for the next listing',
+        'west: restore',
+        'west: see a restore end',
+      ],
+      ...['west: run the schedule', 'west: see a backup end', 'west: wait for the next listing'],
+    ],
+    situations: ['a backup expired after a takeover'],
+  },
 ];
 
 const [ON_NODE, ON_CLAIM] = ['create a VM on its node', 'create a VM on a claim'];
@@ -138,6 +153,30 @@ test('an excluded data disk keeps its latest data through a restore in place and
   ]);
   expect(violations, trace.join('\n')).toEqual([]);
   expect(seen).toEqual(expect.arrayContaining(['a restore kept an excluded disk', 'an undo kept an excluded disk']));
+});
+
+test('an undo expands the earlier claim before it carries a new data disk into it', async () => {
+  const restore = ['back up', 'restore in place', 'see a restore end'];
+  const addDisk = ['add the excluded disk', 'stop', 'start', 'see the excluded disk', 'write'];
+  const { violations, trace, seen } = await simulate(1, [
+    ON_CLAIM,
+    ...restore,
+    ...addDisk,
+    'undo a restore',
+    'see an undo end',
+  ]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen).toEqual(expect.arrayContaining(['a claim was expanded for a carry', 'an undo kept an excluded disk']));
+});
+
+test('a restore that cannot read an excluded disk ends once its entry is removed', async () => {
+  const { violations, trace, events } = await simulate(1, [
+    ...['create a VM with data disks', 'back up', 'write', 'break the excluded disk', 'restore in place'],
+    ...['see a carry fail', 'wait for long', 'see a carry fail', 'remove the excluded disk'],
+    ...['see a carry leave a disk', 'see a restore end'],
+  ]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(events.find(({ reason }) => reason === 'DiskLeftBehind')?.note).toContain('stays behind: excluded.');
 });
 
 test.for(seeds(60, { atLeast: 2 }))('seed %i gives the same trace beside a namespace with copies', async (seed) => {

@@ -48,6 +48,8 @@ export interface Volume {
   files?: Files;
   /** The copies of data disks to this volume that have ended. */
   carried?: string[];
+  /** The name of a data disk. */
+  unreadableFile?: string;
   guest?: Guest;
   /** The `spec.image` of the last VM that asked for one. */
   image?: string;
