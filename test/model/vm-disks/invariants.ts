@@ -1,4 +1,5 @@
 /** Judges each copy that goes, and each disk that a guest boots from. Nothing here asks the product what is allowed. */
+import { listBesideRoot } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { hasNoDiskYet } from '../../../core/compute-node/disks/disk.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
 import { ROOT_DISK_ANNOTATION } from '../../../core/compute-node/names.ts';
@@ -153,13 +154,18 @@ export function checkRecovery(world: World, { data, returnsTo, promised }: Guest
 }
 
 /** For a refused undo. These are all the excuses that the documentation gives. */
-export function checkRefusedUndo({ world, api, machines, localClaims }: Cluster, vm: ComputeNode, volume: Volume) {
+export function checkRefusedUndo(cluster: Cluster, vm: ComputeNode, volume: Volume) {
+  const { world, api, machines, localClaims } = cluster;
   const machine = machines.get(vm.status!.placement!.node)!;
   const isGone = !world.volumes.has(volume) || api.find(pods, erasePodRef(volume.name)) !== undefined;
   const isTaken = volume.takenBy !== undefined || volume.guest?.uid !== vm.metadata.uid;
   const node = volume.node ?? localClaims.get(volume.name) ?? machine.name;
   const isOutOfReach = machine.isDead || machine.drain || node !== machine.name;
-  if (!(isGone || isTaken || isOutOfReach || isTerminating(vm) || activeMigration(vm)))
+  // A claim of the user has room for the root disk alone, and nobody expands it.
+  const isNew = (name: string) =>
+    cluster.volumeOf(vm)?.files?.[name] !== undefined && volume.files?.[name] === undefined;
+  const isTooSmall = volume.name.startsWith('claim-') && listBesideRoot(vm.spec).some(isNew);
+  if (!(isGone || isTaken || isOutOfReach || isTooSmall || isTerminating(vm) || activeMigration(vm)))
     world.violate(`${vm.metadata.name} cannot have ${describe(volume)} back`);
 }
 
