@@ -13,7 +13,7 @@ import { type Instance, isPlaced, type Vm, type VmObservation } from './observat
 import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedQemu, keepsReplacedAgent } from './pod-updates.ts';
-import { halted } from './restore/recover.ts';
+import { halted } from './restore/halted.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {

@@ -8,17 +8,7 @@ import type { DataDisk } from '../protocol.ts';
 import { dataFileGiB, listExpectedFiles, listInClaims } from './data-disk-kinds.ts';
 import type { VolumeClaim } from './disk.ts';
 import { explainLackOfRoom, hasRoomForDisks } from './growth.ts';
-import { diskSizeFor } from './volume-claim-size.ts';
-
-/** A volume can be far larger than the request, as when many claims share one NFS export. */
-const roomMiB = ({ requestMiB, capacityMiB = requestMiB }: VolumeClaim): number =>
-  diskSizeFor(Math.min(requestMiB, capacityMiB));
-
-/** A disk that stays attached keeps its `sizeMiB`, against which an expansion is recognized. */
-export function attachedSizeMiB(claim: VolumeClaim, attached: readonly AttachedDisk[] = []): number {
-  const earlier = attached.find(({ claimName }) => claimName === claim.name)?.sizeMiB;
-  return Math.min(earlier ?? Number.POSITIVE_INFINITY, roomMiB(claim));
-}
+import { roomMiB } from './volume-claim-size.ts';
 
 export function toDefinedDisk(vm: PlacedVm, disk: AttachedDisk, instance: Pick<Instance, 'claims'>): DataDisk {
   if (disk.claimName !== undefined) return withGrowth(disk, instance.claims);

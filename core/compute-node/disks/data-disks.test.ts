@@ -10,8 +10,8 @@ import { requestFor } from '../migration/requests.ts';
 import { ALLOCATION_ANNOTATION } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
-import { attachedSizeMiB } from './data-disk-size.ts';
 import type { VolumeClaim } from './disk.ts';
+import { attachedSizeMiB } from './volume-claim-size.ts';
 
 const DISK = { name: 'data', claimName: 'db-data', volumeMode: 'Filesystem', sizeMiB: 1000 } as const;
 const CLAIM: VolumeClaim = {

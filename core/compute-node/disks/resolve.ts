@@ -13,7 +13,6 @@ import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
 import { volumeClaimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
 import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedVolumeClaim } from './aliases.ts';
-import { attachedSizeMiB } from './data-disk-size.ts';
 import {
   type DiskRef,
   type DiskRejection,
@@ -27,6 +26,7 @@ import {
   type VolumeClaim,
 } from './disk.ts';
 import { isSystemMover, ownerNamespaceOf } from './mover.ts';
+import { attachedSizeMiB } from './volume-claim-size.ts';
 
 /** A disk that limits the VM to some nodes. */
 interface Found {

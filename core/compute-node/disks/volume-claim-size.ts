@@ -1,6 +1,8 @@
 /** A claim is larger than its disk, so that a full disk still fits beside the qcow2 and file system metadata. */
+import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { dataFileGiB, listExpectedFiles } from './data-disk-kinds.ts';
+import type { VolumeClaim } from './disk.ts';
 
 const OVERHEAD_PERCENT = 8;
 /** The most that `status` can store. */
@@ -35,3 +37,13 @@ export const volumeClaimMiBFor = (diskMiB: number): number => Math.ceil((diskMiB
 
 export const diskSizeFor = (claimMiB: number): number =>
   Math.min(MAX_MIB, Math.max(1, Math.floor((claimMiB * 100) / (100 + OVERHEAD_PERCENT))));
+
+/** A volume can be far larger than the request, as when many claims share one NFS export. */
+export const roomMiB = ({ requestMiB, capacityMiB = requestMiB }: VolumeClaim): number =>
+  diskSizeFor(Math.min(requestMiB, capacityMiB));
+
+/** A disk that stays attached keeps its `sizeMiB`, against which an expansion is recognized. */
+export function attachedSizeMiB(claim: VolumeClaim, attached: readonly AttachedDisk[] = []): number {
+  const earlier = attached.find(({ claimName }) => claimName === claim.name)?.sizeMiB;
+  return Math.min(earlier ?? Number.POSITIVE_INFINITY, roomMiB(claim));
+}

@@ -3,7 +3,7 @@
 import { hasNoDiskYet, isLocalTo, listDisksOf, pointsAtAnotherVmsDisk, rootDiskOf } from '../disks/disk.ts';
 import { PROTECTED_LABEL } from '../names.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
-import { isHalted } from '../restore/recover.ts';
+import { isHalted } from '../restore/halted.ts';
 import { activeMigration, hasMigrationBegun, keepsVolumeClaim } from './record.ts';
 
 /** True if the VM is to be off, or its guest has stopped by itself. This holds without a pod too. */

@@ -13,10 +13,10 @@ import { toTargetPlacement } from '../migration/peer.ts';
 import { activeMigration, keepsVolumeClaim } from '../migration/record.ts';
 import { instanceName } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
+import { isHalted } from './halted.ts';
 import { lineageOf } from './lineage.ts';
 import { listReplacedVolumeClaims, volumeClaimInSpec, wantedNodeOf } from './overrides.ts';
 import { activeRestore, beginRestore, listPlacedDisks } from './record.ts';
-import { isHalted } from './recover.ts';
 
 export interface RecoveryPlan {
   /** With or without its pending change. */

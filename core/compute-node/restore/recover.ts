@@ -8,10 +8,8 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
 import type { Recovery } from '../../../crds/compute/recovery.ts';
-import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause } from '../../cause.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
-import { findCondition } from '../../util/conditions.ts';
 import type { RecoverCommand } from '../commands.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun, otherSideOf } from '../migration/record.ts';
@@ -185,22 +183,6 @@ export function adviseRecovery(vm: StoredVm, instance: Instance): string {
       : `If it is lost, see ${command}`;
   if (reason !== undefined) return `The VM does not leave it by itself, because ${reason}. See ${command}`;
   return migration?.peer ? describeWaitForPeer(migration.peer.node) : 'The VM is about to leave it';
-}
-
-const HALTED = 'Halted';
-
-export const isHalted = ({ status: { conditions, power } }: Vm): boolean =>
-  findCondition(conditions, HALTED) !== undefined && power.observedSequence === power.sequence;
-
-/** That a guest has powered itself off is stored with its disk. This condition remembers it if the disk is lost. */
-export function halted(vm: Vm, observation: VmObservation): Condition | undefined {
-  const { state, sequence } = vm.status.power;
-  // A migration also stops guests.
-  const isMigrating = hasMigrationBegun(vm);
-  const agent = observation.kind === 'instance' && !isMigrating ? observation.agent : undefined;
-  const isOff = agent?.sequence === sequence ? agent.state === 'stopped' && state === 'Running' : isHalted(vm);
-  const message = 'The guest stopped by itself, and stays off until the VM is started';
-  return isOff ? { type: HALTED, status: 'True', reason: HALTED, message } : undefined;
 }
 
 export function explainReplacedVolumeClaims(vm: Vm): Cause | undefined {
