@@ -3,7 +3,7 @@
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { MAX_MESSAGE_LENGTH } from '../cause.ts';
-import { isReady, isTerminating } from '../pods/predicates.ts';
+import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
@@ -11,8 +11,8 @@ import { judgeAttention } from './attention.ts';
 import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
-import { hasEarlierDisk, pointsAtAnotherVmsDisk } from './disks/disk.ts';
-import { findNeededRoomGiB, hasEmptyClaim, wantsOtherStorage } from './disks/empty-claim.ts';
+import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
+import { findNeededRoomGiB, wantsOtherStorage } from './disks/empty-claim.ts';
 import { importedSizeGiB, recordRootStorage } from './disks/old-formats.ts';
 import { recordUnendedFreeze } from './freeze-status.ts';
 import { latestInterruption } from './interruption.ts';
@@ -105,13 +105,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const placed = { ...vm, status: { ...status, placement, bootCount } };
   const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
   const isUnsuitable =
-    neededGiB !== undefined ||
-    (placement.state === 'Reserved' && wantsOtherStorage(placed, observation)) ||
-    (isTerminating(vm) && !provenBoots && hasEmptyClaim(placed, observation));
-  // The guest can still boot before the pod of an empty claim is deleted.
-  const hasBootedLate = isTerminating(vm) && bootCount > status.bootCount && !hasEarlierDisk(vm);
-  const next = hasBootedLate ? 'Bound' : nextPlacementState(placement, observation, isRejected, options);
-  const state = isUnsuitable ? 'Releasing' : next;
+    neededGiB !== undefined || (placement.state === 'Reserved' && wantsOtherStorage(placed, observation));
+  const state = isUnsuitable ? 'Releasing' : nextPlacementState(placement, observation, isRejected, options);
   const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;

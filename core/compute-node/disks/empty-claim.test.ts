@@ -85,27 +85,15 @@ test('a claim that the manifest did not ask for has room for its CD', () => {
 });
 
 const NOW = new Date(OPTIONS.nowMs).toISOString();
-const FAILED = { state: 'failed', reason: 'ImportFailed' };
-const unstarted = (createdAt: string): Situation => ({
-  podStatus: { phase: 'Pending', containerStatuses: [{ name: 'agent', state: { waiting: {} } }] },
-  instance: { agent: undefined, claims: [{ ...CLAIM, createdAt }] },
-});
 const planDeletion = (situation: Situation) =>
   plan({ ...situation, spec: { deletionPolicy: 'Retain' }, metadata: { deletionTimestamp: NOW } });
 
-test.for<[string, Situation, string]>([
-  ['its import has failed', { agent: FAILED }, 'Deleted'],
-  ['its import runs', {}, 'Deleted'],
-  ['its first pod has never started', unstarted(NOW), 'Deleted'],
-  ['a later pod has never started', unstarted('2000-01-01T00:00:00Z'), 'Retain'],
-  ['its node is silent', { agent: FAILED, instance: { node: 'NotReady' } }, 'Retain'],
-  ['it has no pod', { instance: { pod: undefined, agent: undefined } }, 'Retain'],
-  ['its pod is ready', { podStatus: { conditions: [{ type: 'Ready', status: 'True' }] } }, 'Retain'],
-  ['it has booted before', { agent: { ...FAILED, bootCount: 1 } }, 'Retain'],
-  ['it boots after all', { agent: { state: 'running', bootCount: 1 }, placement: { state: 'Releasing' } }, 'Retain'],
-])('the claim of a deleted VM, if %s', ([, situation, outcome]) => {
+test.for<[string, Situation]>([
+  ['a failed import', { agent: { state: 'failed', reason: 'ImportFailed' } }],
+  ['a running import', {}],
+])('a deleted VM keeps its claim after a report of %s, because the guest may have booted since', ([, situation]) => {
   const { vm, instance } = planDeletion(situation);
-  expect(chooseDiskOutcome(vm, instance)).toBe(outcome);
+  expect(chooseDiskOutcome(vm, instance)).toBe('Retain');
 });
 
 test('a kept claim that may be empty has no record of an image', () => {

@@ -9,8 +9,6 @@ import { imageRoomGiB } from './volume-claim-size.ts';
 
 /** Storage that is still too small after that is not limited by its claim. */
 const MAX_DOUBLED_GIB = 1024;
-/** One step creates a claim and its first pod. A later pod may follow one that has booted unobserved. */
-const FIRST_POD_MS = 10_000;
 
 function hasNewStorage(vm: PlacedVm): boolean {
   const { diskId, claimName } = vm.status.placement;
@@ -31,19 +29,6 @@ export function findNeededRoomGiB(vm: PlacedVm, { agent, pod }: Instance): numbe
   const copy = pod?.status?.initContainerStatuses?.find(({ name }) => name === DISK_CONTAINER);
   const exit = copy?.state?.waiting ? copy.lastState?.terminated : copy?.state?.terminated;
   return exit?.exitCode === IMAGE_TOO_LARGE_EXIT_CODE && limit < MAX_DOUBLED_GIB ? 2 * limit : undefined;
-}
-
-/** True if the VM's new claim is known never to have held a disk. A silent node or agent proves nothing. */
-export function hasEmptyClaim(vm: PlacedVm, { node, pod, agent, claims }: Instance): boolean {
-  const claim = claims?.find(({ name }) => name === rootDiskOf(vm, vm.status.placement).claimName);
-  if (claim === undefined || !hasNewStorage(vm) || node !== 'Ready' || pod === undefined) return false;
-  // The agent reads its count of boots from the claim, unless another pod has the lock.
-  if (agent !== undefined)
-    return agent.state === 'provisioning' || (agent.state === 'failed' && agent.reason !== 'DiskLocked');
-  const { phase, containerStatuses = [] } = pod.status ?? {};
-  const hasRun = containerStatuses.some(({ state, lastState }) => !state?.waiting || lastState?.terminated);
-  const claimAgeMs = Date.parse(pod.metadata.creationTimestamp ?? '') - Date.parse(claim.createdAt ?? '');
-  return phase === 'Pending' && !hasRun && claimAgeMs <= FIRST_POD_MS;
 }
 
 /** True if an edit of the spec asks for other storage than the placement was made for. */
