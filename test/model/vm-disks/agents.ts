@@ -74,19 +74,12 @@ export function runCleanup(cluster: Cluster, { metadata, spec }: Pod) {
 export function runVmAgent(cluster: Cluster, pod: Pod) {
   const { world, api } = cluster;
   const { namespace = '', labels } = pod.metadata;
-  const {
-    name,
-    uuid,
-    network,
-    diskAliases: aliases,
-    diskOrigin,
-    requireDisk,
-    cdrom,
-  } = readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!;
+  const definition = readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!;
+  const { name, uuid, network, diskAliases: aliases, diskOrigin, requireDisk, cdrom } = definition;
   const request = readAnnotation<PowerRequest>(pod, names.POWER_REQUEST_ANNOTATION);
   const before = readAnnotation<PowerStatus>(pod, names.POWER_STATUS_ANNOTATION);
   const vm = api.get(computeNodes, { namespace, name: labels![names.NAME_LABEL]! });
-  checkDevices(world, vm.metadata.name, readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!);
+  checkDevices(world, vm.metadata.name, definition);
   const volume = mount(cluster, pod);
   const guest = world.guestOf(vm);
   const config = api.get(secrets, pod.metadata).data![names.GUEST_CONFIG_KEY]!;
@@ -109,8 +102,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
     // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
     const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
-    if (!isOvertaken)
-      checkDataFiles(world, guest, volume, readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!);
+    if (!isOvertaken) checkDataFiles(world, guest, volume, definition);
     if (!isOvertaken) checkBoot(world, guest, volume);
     volume.bootCount++;
     world.write(volume);
