@@ -1,9 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { toStructural } from './structural.ts';
+import { describedAt, toStructural } from './structural.ts';
 
 describe('converts zod schemas to structural schemas', () => {
   const cases: { name: string; schema: z.ZodType; want: object }[] = [
+    {
+      name: 'the fields of a repeated object refer to the first',
+      schema: describedAt('first', z.object({ a: z.boolean().optional().describe('Long.') })).describe('Second.'),
+      want: {
+        type: 'object',
+        description: 'Second.',
+        properties: { a: { type: 'boolean', description: 'See `first`.' } },
+      },
+    },
     {
       name: 'a loose object preserves unknown fields',
       schema: z.looseObject({ a: z.string() }),

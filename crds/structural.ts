@@ -34,6 +34,7 @@ export interface StructuralSchema {
 /** A node of zod's JSON Schema output. It is already structural, except for unions and loose objects. */
 type ZodNode = Omit<StructuralSchema, 'properties' | 'items' | 'additionalProperties'> & {
   anyOf?: ZodNode[];
+  describedAt?: string;
   properties?: Record<string, ZodNode>;
   items?: ZodNode;
   additionalProperties?: ZodNode | boolean;
@@ -90,7 +91,23 @@ function assertLossless(schema: z.core.$ZodTypes, path: readonly (string | numbe
   }
 }
 
-function convert(node: ZodNode, path: string): StructuralSchema {
+/** For an object that a CRD repeats. Its fields refer to those at `path`, because a CRD's size is limited. */
+export const describedAt = <T extends z.ZodType>(path: string, schema: T): T => schema.meta({ describedAt: path });
+
+function referFieldsTo(path: string, node: StructuralSchema): StructuralSchema {
+  const refer = (field: StructuralSchema): StructuralSchema => ({
+    ...referFieldsTo(path, field),
+    description: `See \`${path}\`.`,
+  });
+  return {
+    ...node,
+    ...(node.items && { items: referFieldsTo(path, node.items) }),
+    ...(node.properties && { properties: mapValues(node.properties, refer) }),
+  };
+}
+
+function convert({ describedAt, ...node }: ZodNode, path: string): StructuralSchema {
+  if (describedAt !== undefined) return referFieldsTo(describedAt, convert(node, path));
   if (node.anyOf !== undefined) return intOrString(node, node.anyOf, path);
   const result: StructuralSchema = withIntegerFormat(copyKeywords(node, path));
   if (node.items !== undefined) result.items = convert(node.items, `${path}[]`);

@@ -1,6 +1,7 @@
 /** What the status of a ComputeNode records about the resources and disks that it holds on a node. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
+import { describedAt } from '../structural.ts';
 import { diskBusSchema, MAX_DATA_DISKS } from './disks.ts';
 import { guestOSSchema, NETWORK_MODES, networkModelSchema, resourcesSchema } from './machine.ts';
 import { acceptedProbeSchema } from './readiness-probe.ts';
@@ -69,6 +70,10 @@ export const placementSchema = allocationSchema.extend({
     ),
   placedAt: timestamp.describe('Time of the decision.'),
 });
+
+/** For each further field of the status that has one of these. */
+export const otherAllocationSchema = describedAt('placement', allocationSchema);
+export const otherPlacementSchema = describedAt('placement', placementSchema);
 
 export type Allocation = z.infer<typeof allocationSchema>;
 export type Placement = z.infer<typeof placementSchema>;

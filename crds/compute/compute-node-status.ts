@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
-import { allocationSchema, placementSchema } from './allocation.ts';
+import { otherAllocationSchema, placementSchema } from './allocation.ts';
 import { dataDiskFileSchema, diskOriginSchema, MAX_DATA_DISK_FILES, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
 import { migrationSchema } from './migration.ts';
@@ -139,13 +139,13 @@ export const computeNodeStatusSchema = z
     placement: placementSchema
       .optional()
       .describe('Where the VM runs. The resources stay reserved while it is stopped.'),
-    nextPlacement: allocationSchema
+    nextPlacement: otherAllocationSchema
       .optional()
       .describe('The resources reserved on the same node for a spec change that applies at the next start.'),
     refusedChange: refusedChangeSchema
       .optional()
       .describe('A spec change that Holdfast reverted, because the cluster did not run the new pod.'),
-    proposedPlacement: allocationSchema
+    proposedPlacement: otherAllocationSchema
       .optional()
       .describe('A placement that is being checked against concurrent ones.'),
     migration: migrationSchema.optional().describe('The latest migration to another node.'),

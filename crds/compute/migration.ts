@@ -1,7 +1,7 @@
 /** The parts of a ComputeNode that concern a migration to another node. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
-import { placementSchema } from './allocation.ts';
+import { otherPlacementSchema } from './allocation.ts';
 
 const name = z.string().max(253);
 const message = z.string().max(4096);
@@ -68,12 +68,12 @@ export const migrationSchema = z.object({
     .optional()
     .describe('The public key that the target reported first. A target with another one has lost its storage.'),
   progress: transferProgressSchema.optional().describe('The latest report of the source.'),
-  peer: placementSchema
+  peer: otherPlacementSchema
     .optional()
     .describe(
       'The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone.',
     ),
-  standby: placementSchema
+  standby: otherPlacementSchema
     .optional()
     .describe(
       'The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`.',

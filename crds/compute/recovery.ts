@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
-import { placementSchema } from './allocation.ts';
+import { otherPlacementSchema } from './allocation.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES, MAX_DATA_DISKS } from './disks.ts';
 import { restoreSchema } from './restore.ts';
 
@@ -20,7 +20,9 @@ const rootCopySchema = z.object({
 });
 
 const earlierDisksSchema = z.object({
-  placement: placementSchema.describe('The placement of these disks. It lists only the data disks that were replaced.'),
+  placement: otherPlacementSchema.describe(
+    'The placement of these disks. It lists only the data disks that were replaced.',
+  ),
   replacedAt: timestamp.describe('When these disks were replaced.'),
   replacedBy: name
     .optional()
@@ -62,7 +64,7 @@ export const recoverySchema = z.object({
   lastCommandAt: timestamp.describe(
     'Time of the latest command, or 1970 before the first. Earlier commands are not applied again.',
   ),
-  previous: placementSchema
+  previous: otherPlacementSchema
     .optional()
     .describe('The previous placement, kept until its Secret and PodDisruptionBudget are deleted.'),
   isPreviousUnused: z.boolean().optional().describe('True if `previous` was an earlier attempt, which never booted.'),

@@ -1683,23 +1683,23 @@ spec:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: Name of the ComputeCluster, or `local`.
+                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: UID of that cluster's `kube-system` namespace.
+                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: Name of the node.
+                      description: See `placement`.
                     numaNode:
-                      description: ID of the NUMA node that the VM is bound to, if any.
+                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: The host CPU of each vCPU, with `pinCPUs`.
+                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -1709,21 +1709,21 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: Reserved host CPU in millicores, after overcommit.
+                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: Reserved memory in MiB, including the overhead.
+                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: The parts of the spec that need a new pod, as they were accepted.
+                      description: See `placement`.
                       type: object
                       required:
                         - vcpus
@@ -1731,18 +1731,18 @@ spec:
                       properties:
                         vcpus:
                           type: integer
-                          description: Number of virtual CPUs.
+                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: The network mode.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Bridge
@@ -1750,29 +1750,29 @@ spec:
                             - Nat
                             - Attached
                         networkModel:
-                          description: The network card. Absent for `Virtio`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - E1000
                         diskBus:
-                          description: The bus of the disks. Absent for `Virtio`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - SATA
                         guestOS:
-                          description: The system that the hardware is for. Absent for `Linux`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Linux
                             - Windows
                         cpuModel:
-                          description: The CPU model.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: The data disks.
+                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
@@ -1784,9 +1784,9 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: The serial number of the disk.
+                                description: See `placement`.
                               claimName:
-                                description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
@@ -1794,102 +1794,102 @@ spec:
                                 enum:
                                   - Filesystem
                                   - Block
-                                description: The volume mode of the claim.
+                                description: See `placement`.
                               sizeMiB:
-                                description: The room for a disk file when the claim was attached. A new file gets this size.
+                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: The CD.
+                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: The image with the ISO file.
+                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: Its pull Secret.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: The checksum of the ISO file when the VM was placed.
+                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: True if the VM boots from the CD.
+                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: The readiness probe of the guest.
+                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: Succeeds if the guest accepts a connection.
+                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: Port in the guest. It need not be in `network.ports`.
+                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: Succeeds if the guest answers with a status from 200 to 399.
+                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: Port in the guest. It need not be in `network.ports`.
+                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: Path of the request.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: With `HTTPS`, the certificate is not verified.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - HTTP
                                     - HTTPS
                             periodSeconds:
                               default: 5
-                              description: Time between two probes.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: How long a probe may take.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: Consecutive failures that make the VM not ready.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: The directory of the root disk, if that is an existing node-local disk.
+                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: The claim of the root disk, if that is an existing claim.
+                      description: See `placement`.
                       type: string
                       maxLength: 253
                 refusedChange:
@@ -1928,23 +1928,23 @@ spec:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: Name of the ComputeCluster, or `local`.
+                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: UID of that cluster's `kube-system` namespace.
+                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: Name of the node.
+                      description: See `placement`.
                     numaNode:
-                      description: ID of the NUMA node that the VM is bound to, if any.
+                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: The host CPU of each vCPU, with `pinCPUs`.
+                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -1954,21 +1954,21 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: Reserved host CPU in millicores, after overcommit.
+                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: Reserved memory in MiB, including the overhead.
+                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: The parts of the spec that need a new pod, as they were accepted.
+                      description: See `placement`.
                       type: object
                       required:
                         - vcpus
@@ -1976,18 +1976,18 @@ spec:
                       properties:
                         vcpus:
                           type: integer
-                          description: Number of virtual CPUs.
+                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: The network mode.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Bridge
@@ -1995,29 +1995,29 @@ spec:
                             - Nat
                             - Attached
                         networkModel:
-                          description: The network card. Absent for `Virtio`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - E1000
                         diskBus:
-                          description: The bus of the disks. Absent for `Virtio`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - SATA
                         guestOS:
-                          description: The system that the hardware is for. Absent for `Linux`.
+                          description: See `placement`.
                           type: string
                           enum:
                             - Linux
                             - Windows
                         cpuModel:
-                          description: The CPU model.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: The data disks.
+                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
@@ -2029,9 +2029,9 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: The serial number of the disk.
+                                description: See `placement`.
                               claimName:
-                                description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
@@ -2039,102 +2039,102 @@ spec:
                                 enum:
                                   - Filesystem
                                   - Block
-                                description: The volume mode of the claim.
+                                description: See `placement`.
                               sizeMiB:
-                                description: The room for a disk file when the claim was attached. A new file gets this size.
+                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: True if the claim is ReadWriteMany, which allows a live migration.
+                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: The CD.
+                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: The image with the ISO file.
+                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: Its pull Secret.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: The checksum of the ISO file when the VM was placed.
+                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: True if the VM boots from the CD.
+                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: The readiness probe of the guest.
+                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: Succeeds if the guest accepts a connection.
+                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: Port in the guest. It need not be in `network.ports`.
+                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: Succeeds if the guest answers with a status from 200 to 399.
+                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: Port in the guest. It need not be in `network.ports`.
+                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: Path of the request.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: With `HTTPS`, the certificate is not verified.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - HTTP
                                     - HTTPS
                             periodSeconds:
                               default: 5
-                              description: Time between two probes.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: How long a probe may take.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: Consecutive failures that make the VM not ready.
+                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: The directory of the root disk, if that is an existing node-local disk.
+                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: The claim of the root disk, if that is an existing claim.
+                      description: See `placement`.
                       type: string
                       maxLength: 253
                 migration:
@@ -2305,23 +2305,23 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: Name of the ComputeCluster, or `local`.
+                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: UID of that cluster's `kube-system` namespace.
+                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: Name of the node.
+                          description: See `placement`.
                         numaNode:
-                          description: ID of the NUMA node that the VM is bound to, if any.
+                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -2331,21 +2331,21 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: Reserved host CPU in millicores, after overcommit.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: Reserved memory in MiB, including the overhead.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: The parts of the spec that need a new pod, as they were accepted.
+                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -2353,18 +2353,18 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: Number of virtual CPUs.
+                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: The network mode.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -2372,29 +2372,29 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: The network card. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: The bus of the disks. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: The system that the hardware is for. Absent for `Linux`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: The CPU model.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: The data disks.
+                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -2406,9 +2406,9 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: The serial number of the disk.
+                                    description: See `placement`.
                                   claimName:
-                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -2416,114 +2416,114 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: The volume mode of the claim.
+                                    description: See `placement`.
                                   sizeMiB:
-                                    description: The room for a disk file when the claim was attached. A new file gets this size.
+                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: The CD.
+                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: The image with the ISO file.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: Its pull Secret.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: The checksum of the ISO file when the VM was placed.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: True if the VM boots from the CD.
+                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: The readiness probe of the guest.
+                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: Succeeds if the guest accepts a connection.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: Path of the request.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: With `HTTPS`, the certificate is not verified.
+                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: Time between two probes.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: How long a probe may take.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: Consecutive failures that make the VM not ready.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: The directory of the root disk, if that is an existing node-local disk.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: The claim of the root disk, if that is an existing claim.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: Identifies the disk and the objects that belong to this placement.
+                          description: See `placement`.
                         adoptedBy:
-                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -2532,12 +2532,12 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
+                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: Time of the decision.
+                          description: See `placement`.
                     standby:
                       description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`.
                       type: object
@@ -2554,23 +2554,23 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: Name of the ComputeCluster, or `local`.
+                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: UID of that cluster's `kube-system` namespace.
+                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: Name of the node.
+                          description: See `placement`.
                         numaNode:
-                          description: ID of the NUMA node that the VM is bound to, if any.
+                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -2580,21 +2580,21 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: Reserved host CPU in millicores, after overcommit.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: Reserved memory in MiB, including the overhead.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: The parts of the spec that need a new pod, as they were accepted.
+                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -2602,18 +2602,18 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: Number of virtual CPUs.
+                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: The network mode.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -2621,29 +2621,29 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: The network card. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: The bus of the disks. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: The system that the hardware is for. Absent for `Linux`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: The CPU model.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: The data disks.
+                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -2655,9 +2655,9 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: The serial number of the disk.
+                                    description: See `placement`.
                                   claimName:
-                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -2665,114 +2665,114 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: The volume mode of the claim.
+                                    description: See `placement`.
                                   sizeMiB:
-                                    description: The room for a disk file when the claim was attached. A new file gets this size.
+                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: The CD.
+                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: The image with the ISO file.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: Its pull Secret.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: The checksum of the ISO file when the VM was placed.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: True if the VM boots from the CD.
+                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: The readiness probe of the guest.
+                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: Succeeds if the guest accepts a connection.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: Path of the request.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: With `HTTPS`, the certificate is not verified.
+                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: Time between two probes.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: How long a probe may take.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: Consecutive failures that make the VM not ready.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: The directory of the root disk, if that is an existing node-local disk.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: The claim of the root disk, if that is an existing claim.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: Identifies the disk and the objects that belong to this placement.
+                          description: See `placement`.
                         adoptedBy:
-                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -2781,12 +2781,12 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
+                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: Time of the decision.
+                          description: See `placement`.
                     power:
                       description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
@@ -3128,23 +3128,23 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: Name of the ComputeCluster, or `local`.
+                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: UID of that cluster's `kube-system` namespace.
+                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: Name of the node.
+                          description: See `placement`.
                         numaNode:
-                          description: ID of the NUMA node that the VM is bound to, if any.
+                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -3154,21 +3154,21 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: Reserved host CPU in millicores, after overcommit.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: Reserved memory in MiB, including the overhead.
+                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: The parts of the spec that need a new pod, as they were accepted.
+                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -3176,18 +3176,18 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: Number of virtual CPUs.
+                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: The network mode.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -3195,29 +3195,29 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: The network card. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: The bus of the disks. Absent for `Virtio`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: The system that the hardware is for. Absent for `Linux`.
+                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: The CPU model.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: The data disks.
+                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -3229,9 +3229,9 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: The serial number of the disk.
+                                    description: See `placement`.
                                   claimName:
-                                    description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -3239,114 +3239,114 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: The volume mode of the claim.
+                                    description: See `placement`.
                                   sizeMiB:
-                                    description: The room for a disk file when the claim was attached. A new file gets this size.
+                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: True if the claim is ReadWriteMany, which allows a live migration.
+                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: The CD.
+                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: The image with the ISO file.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: Its pull Secret.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: The checksum of the ISO file when the VM was placed.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: True if the VM boots from the CD.
+                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: The readiness probe of the guest.
+                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: Succeeds if the guest accepts a connection.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: Port in the guest. It need not be in `network.ports`.
+                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: Path of the request.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: With `HTTPS`, the certificate is not verified.
+                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: Time between two probes.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: How long a probe may take.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: Consecutive failures that make the VM not ready.
+                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: The directory of the root disk, if that is an existing node-local disk.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: The claim of the root disk, if that is an existing claim.
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: Identifies the disk and the objects that belong to this placement.
+                          description: See `placement`.
                         adoptedBy:
-                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -3355,12 +3355,12 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
+                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: Time of the decision.
+                          description: See `placement`.
                     isPreviousUnused:
                       description: True if `previous` was an earlier attempt, which never booted.
                       type: boolean
@@ -3443,23 +3443,23 @@ spec:
                             cluster:
                               type: string
                               maxLength: 253
-                              description: Name of the ComputeCluster, or `local`.
+                              description: See `placement`.
                             clusterUid:
                               type: string
                               maxLength: 253
-                              description: UID of that cluster's `kube-system` namespace.
+                              description: See `placement`.
                             node:
                               type: string
                               maxLength: 253
-                              description: Name of the node.
+                              description: See `placement`.
                             numaNode:
-                              description: ID of the NUMA node that the VM is bound to, if any.
+                              description: See `placement`.
                               type: integer
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             pinnedCPUs:
-                              description: The host CPU of each vCPU, with `pinCPUs`.
+                              description: See `placement`.
                               maxItems: 255
                               type: array
                               items:
@@ -3469,21 +3469,21 @@ spec:
                                 format: int32
                             cpuMillis:
                               type: integer
-                              description: Reserved host CPU in millicores, after overcommit.
+                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: Reserved memory in MiB, including the overhead.
+                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             isDiskOnly:
-                              description: True if a drain has moved only the disk of a stopped VM. It gets its memory and CPUs back when it is started.
+                              description: See `placement`.
                               type: boolean
                             machine:
-                              description: The parts of the spec that need a new pod, as they were accepted.
+                              description: See `placement`.
                               type: object
                               required:
                                 - vcpus
@@ -3491,18 +3491,18 @@ spec:
                               properties:
                                 vcpus:
                                   type: integer
-                                  description: Number of virtual CPUs.
+                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 255
                                   format: int32
                                 memoryMiB:
                                   type: integer
-                                  description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                                  description: See `placement`.
                                   minimum: 64
                                   maximum: 4194304
                                   format: int32
                                 networkMode:
-                                  description: The network mode.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Bridge
@@ -3510,29 +3510,29 @@ spec:
                                     - Nat
                                     - Attached
                                 networkModel:
-                                  description: The network card. Absent for `Virtio`.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Virtio
                                     - E1000
                                 diskBus:
-                                  description: The bus of the disks. Absent for `Virtio`.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Virtio
                                     - SATA
                                 guestOS:
-                                  description: The system that the hardware is for. Absent for `Linux`.
+                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Linux
                                     - Windows
                                 cpuModel:
-                                  description: The CPU model.
+                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 dataDisks:
-                                  description: The data disks.
+                                  description: See `placement`.
                                   maxItems: 8
                                   type: array
                                   items:
@@ -3544,9 +3544,9 @@ spec:
                                       name:
                                         type: string
                                         maxLength: 253
-                                        description: The serial number of the disk.
+                                        description: See `placement`.
                                       claimName:
-                                        description: Name of its PersistentVolumeClaim. Absent for a file beside the root disk.
+                                        description: See `placement`.
                                         type: string
                                         maxLength: 253
                                       volumeMode:
@@ -3554,114 +3554,114 @@ spec:
                                         enum:
                                           - Filesystem
                                           - Block
-                                        description: The volume mode of the claim.
+                                        description: See `placement`.
                                       sizeMiB:
-                                        description: The room for a disk file when the claim was attached. A new file gets this size.
+                                        description: See `placement`.
                                         type: integer
                                         minimum: 0
                                         maximum: 2147483647
                                         format: int32
                                       isShared:
-                                        description: True if the claim is ReadWriteMany, which allows a live migration.
+                                        description: See `placement`.
                                         type: boolean
                                 cdrom:
-                                  description: The CD.
+                                  description: See `placement`.
                                   type: object
                                   properties:
                                     containerDisk:
-                                      description: The image with the ISO file.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     pullSecretName:
-                                      description: Its pull Secret.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 253
                                     sha256:
-                                      description: The checksum of the ISO file when the VM was placed.
+                                      description: See `placement`.
                                       type: string
                                       maxLength: 64
                                     bootFirst:
-                                      description: True if the VM boots from the CD.
+                                      description: See `placement`.
                                       type: boolean
                                 readinessProbe:
-                                  description: The readiness probe of the guest.
+                                  description: See `placement`.
                                   type: object
                                   properties:
                                     tcpSocket:
-                                      description: Succeeds if the guest accepts a connection.
+                                      description: See `placement`.
                                       type: object
                                       required:
                                         - port
                                       properties:
                                         port:
                                           type: integer
-                                          description: Port in the guest. It need not be in `network.ports`.
+                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                     httpGet:
-                                      description: Succeeds if the guest answers with a status from 200 to 399.
+                                      description: See `placement`.
                                       type: object
                                       required:
                                         - port
                                       properties:
                                         port:
                                           type: integer
-                                          description: Port in the guest. It need not be in `network.ports`.
+                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                         path:
                                           default: /
-                                          description: Path of the request.
+                                          description: See `placement`.
                                           type: string
                                           maxLength: 512
                                         scheme:
                                           default: HTTP
-                                          description: With `HTTPS`, the certificate is not verified.
+                                          description: See `placement`.
                                           type: string
                                           enum:
                                             - HTTP
                                             - HTTPS
                                     periodSeconds:
                                       default: 5
-                                      description: Time between two probes.
+                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 3600
                                       format: int32
                                     timeoutSeconds:
                                       default: 3
-                                      description: How long a probe may take.
+                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 60
                                       format: int32
                                     failureThreshold:
                                       default: 3
-                                      description: Consecutive failures that make the VM not ready.
+                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 100
                                       format: int32
                             diskId:
-                              description: The directory of the root disk, if that is an existing node-local disk.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             claimName:
-                              description: The claim of the root disk, if that is an existing claim.
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             instanceId:
                               type: string
                               maxLength: 253
-                              description: Identifies the disk and the objects that belong to this placement.
+                              description: See `placement`.
                             adoptedBy:
-                              description: "After a migration without a copy: the instance ID under which the VM first used its claim."
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             owner:
-                              description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                              description: See `placement`.
                               type: string
                               maxLength: 253
                             state:
@@ -3670,12 +3670,12 @@ spec:
                                 - Reserved
                                 - Bound
                                 - Releasing
-                              description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
+                              description: See `placement`.
                             placedAt:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: Time of the decision.
+                              description: See `placement`.
                         replacedAt:
                           type: string
                           maxLength: 64
