@@ -8,7 +8,7 @@ function execute(workflowId: string, activity: () => Promise<string>) {
   return inbound!.execute!({ args: [], headers: {} }, activity);
 }
 
-test.each(['gamedeployment/team-a/lobby/rollout', 'holdfast/doorbell'])('an activity of %s runs', (workflowId) =>
+test.each(['gamedeployment/team-a/lobby/rollout', 'holdfast/doorbell', 'computedisk/deleted/disk'])('an activity of %s runs', (workflowId) =>
   expect(execute(workflowId, async () => 'done')).resolves.toBe('done'),
 );
 

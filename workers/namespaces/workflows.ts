@@ -8,6 +8,7 @@ import { ApplicationFailure, ApplicationFailureCategory } from '@temporalio/comm
 import type { ActivityInterceptorsFactory } from '@temporalio/worker';
 import type { Logger } from '../../activities/ports.ts';
 import { namespaceOfWorkflow } from '../../core/util/workflow-id.ts';
+import { COMPUTE_DISK } from '../../crds/api.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { Controller } from '../dispatch/controller.ts';
 import { RUNNING } from '../dispatch/workflow-scans.ts';
@@ -24,7 +25,9 @@ const REASON = 'Holdfast does not serve this namespace';
 
 function isUnserved(served: Pick<Served, 'has'>, workflowId = ''): boolean {
   const namespace = namespaceOfWorkflow(workflowId);
-  return namespace !== '' && !served.has(namespace);
+  // A kept disk outlasts its namespace, and its erasure checks by itself that no VM there can hold it.
+  const isErasure = workflowId.startsWith(`${COMPUTE_DISK.kind.toLowerCase()}/`);
+  return namespace !== '' && !served.has(namespace) && !isErasure;
 }
 
 /** Runs for one term of the leader. Returns the function that stops it. */
