@@ -9,6 +9,9 @@ import { type Finding, listSome, ok, problem } from './findings.ts';
 import { CONTROLLER_ACCOUNT, describeReinstall, type RoleBinding } from './installation.ts';
 import { builtIn } from './resources.ts';
 
+/** The chart's `hookSecrets: false` withholds these roles' rules for Secrets on purpose. */
+const OPTIONAL_SECRETS = ['holdfast', 'holdfast-protection', 'holdfast-backups'];
+
 const CONCURRENCY = 8;
 
 interface AccessReview extends KubernetesObject {
@@ -51,11 +54,10 @@ function listPermissions(context: DoctorContext): Permission[] {
     .flatMap(({ roleRef }) =>
       expectedOfKind<Role>(context, roleRef.kind).filter(({ metadata }) => metadata.name === roleRef.name),
     );
-  return (
-    roles
-      .flatMap((role) => expand(role, role.kind === 'Role' ? context.installation.namespace : undefined))
-      // The chart's `hookSecrets: false` withholds this one on purpose.
-      .filter(({ resource, verb }) => resource !== 'secrets' || verb !== 'get')
+  return roles.flatMap((role) =>
+    expand(role, role.kind === 'Role' ? context.installation.namespace : undefined).filter(
+      ({ resource }) => resource !== 'secrets' || !OPTIONAL_SECRETS.includes(role.metadata.name),
+    ),
   );
 }
 

@@ -110,6 +110,7 @@ describe('the chart', () => {
         budgets: /^problem: poddisruptionbudget\/web -n default selects only one/,
         vms: /^problem: computebackuprepository\/offsite -n default exists.*computenode\/vm -n default exists/s,
         disks: /^ok/,
+        backups: /^ok/,
         deletions: /^ok/,
         drains: /^problem: The removal of pod\/lobby-a waits for hookrun\/players/,
         leftovers: /^warning: helm uninstall leaves CustomResourceDefinition.*Policy .*holdfast-replica-sets/s,

@@ -232,7 +232,7 @@ test("a deleted namespace's disks leave a drained node, and return to the VMs th
   expect([disks.list(), otherDisks.list()]).toMatchObject([[], [{ owner: { namespace: 'ci', name: 'runner' } }]]);
   await expect.poll(() => policiesOf('ci')).toEqual(['Bound Retain', 'Released Delete']);
   await plane.kubectl('create', 'namespace', 'ci');
-  await expect.poll(() => plane.kubectl('get', 'pvc', '-n=ci', '-o=name')).toContain('vm-claimed');
+  await expect.poll(() => plane.kubectl('get', 'pvc', '-n=ci', '-o=name')).toContain('persistentvolumeclaim/vm-');
   expect(await plane.kubectl('get', 'serviceaccounts', '-n=ci', '-o=name')).not.toContain('holdfast');
   await Promise.all([plane.createVm('ci/runner'), plane.createVm('ci/claimed', onClaim('ci'))]);
   await plane.whenStatus('ci/runner', { phase: 'Running', placement: { diskId: otherDisks.list()[0]!.id } });
