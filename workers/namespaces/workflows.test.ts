@@ -8,8 +8,9 @@ function execute(workflowId: string, activity: () => Promise<string>) {
   return inbound!.execute!({ args: [], headers: {} }, activity);
 }
 
-test.each(['gamedeployment/team-a/lobby/rollout', 'holdfast/doorbell', 'computedisk/deleted/disk'])('an activity of %s runs', (workflowId) =>
-  expect(execute(workflowId, async () => 'done')).resolves.toBe('done'),
+test.each(['gamedeployment/team-a/lobby/rollout', 'holdfast/doorbell', 'computedisk/deleted/disk'])(
+  'an activity of %s runs',
+  (workflowId) => expect(execute(workflowId, async () => 'done')).resolves.toBe('done'),
 );
 
 test('an activity of another namespace does not run, and may be retried', async () => {

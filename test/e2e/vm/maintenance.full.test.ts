@@ -78,7 +78,8 @@ describeWith(VM_PREREQUISITES, 'the maintenance of two nodes', () => {
     await cluster.kubectl('delete', 'namespace', 'ci', '--wait=false');
     const items = [BUDGET, guestManifest('db', DB), guestManifest('etcd-1', REPLICA), guestManifest('etcd-2', REPLICA)];
     await user.apply({ apiVersion: 'v1', kind: 'List', items });
-    [db, ...replicas] = ['db', 'etcd-1', 'etcd-2'].map((name) => new GuestVm(cluster.stack, name));
+    db = new GuestVm(cluster.stack, 'db');
+    replicas = ['etcd-1', 'etcd-2'].map((name) => new GuestVm(cluster.stack, name));
     [bootIds] = await Promise.all([
       Promise.all([released, db].map((vm) => vm.waitForBoot())),
       user.kubectl('wait', 'computenode/etcd-1', 'computenode/etcd-2', '--for=condition=Ready', '--timeout=10m'),
