@@ -72,6 +72,9 @@ status:
   unendedFreeze: "2026-01-01T02:00:00Z"
   bootCount: 2
   crashCount: 0
+  imageSizeGiB: 12
+  rootStorage: PersistentVolumeClaim
+  fencedNode: node-3
   lastInterruption: { time: "2026-01-01T00:00:00Z", reason: PowerLost, message: The guest lost its power }
   rootSizeGiB: 20
   dataDiskFiles: [{ name: data, sizeGiB: 100 }]
@@ -103,6 +106,7 @@ status:
     pinnedCPUs: [8, 9]
     cpuMillis: 2000
     memoryMiB: 4393
+    isDiskOnly: true
     machine: &machine
       vcpus: 2
       memoryMiB: 4096
@@ -139,6 +143,7 @@ status:
     pinnedCPUs: [2, 3]
     cpuMillis: 2000
     memoryMiB: 4393
+    isDiskOnly: true
     machine: *machine
     diskId: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
     claimName: imported
