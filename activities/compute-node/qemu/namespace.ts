@@ -2,6 +2,7 @@
 
 import { OPT_OUT_LABEL } from '../../../core/pods/pod-security.ts';
 import { AGENT_ACCOUNT } from '../../../core/restic/names.ts';
+import { truncateList } from '../../../core/util/truncate.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { ensure } from '../../../kubernetes/idempotent-writes.ts';
@@ -29,10 +30,9 @@ async function checkNeighbors(client: KubernetesClient, namespace: string): Prom
   if ((await ensure(client, serviceAccounts, { metadata }, { dryRun: true })) === undefined) return;
   const names = (await hasOptedOut(client, namespace)) ? [] : await listLockedOutWorkloads(client, namespace);
   if (names.length === 0) return;
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
   throw new StepError({
     reason: 'WouldBlockPods',
-    message: `The first VM or backup repository limits namespace ${namespace} to the Pod Security level baseline, so the pods of ${names.slice(0, MAX_NAMED).join(', ')}${more} could not start again. Use another namespace, or change these workloads. An administrator can allow such pods, which can read VM disks, with: kubectl label namespace ${namespace} ${OPT_OUT_LABEL}=true`,
+    message: `The first VM or backup repository limits namespace ${namespace} to the Pod Security level baseline, so the pods of ${truncateList(names, MAX_NAMED)} could not start again. Use another namespace, or change these workloads. An administrator can allow such pods, which can read VM disks, with: kubectl label namespace ${namespace} ${OPT_OUT_LABEL}=true`,
   });
 }
 
