@@ -15,7 +15,7 @@ import { INITIAL_STATE, type PowerState } from './power/types.ts';
 const STATE_FILE = 'agent.json';
 /** Raise this only for a change that older agents would misread. They refuse the file. */
 const VERSION = 2;
-/** For a directory without data disk files. The agent of 0.9.0 would move or back up one that has them without them. */
+/** The agent of 0.9.0 accepts only this version. It would leave data disk files out of a move or a backup. */
 const VERSION_WITHOUT_DATA_FILES = 1;
 /** How long full or slow storage can delay a power action. */
 const FLUSH_TIMEOUT_MS = 1000;
