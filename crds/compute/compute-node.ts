@@ -239,6 +239,13 @@ export const computeNodeSpecSchema = withRules(
         'What happens when the pod is lost. `Reattach` creates a new pod on the same disks: on another node, if the old one is fenced and no disk is lost. `Manual` waits for a change of this field, or for a power command, or on a fenced node for `holdfast vm recover`.',
       ),
     deletionPolicy: deletionPolicySchema,
+    progressDeadlineSeconds: z
+      .int32()
+      .min(1)
+      .optional()
+      .describe(
+        'How long a Release waits for the VM to be ready again, beyond its shutdown grace period and the import of its image. Defaults to 600.',
+      ),
     terminationGracePeriodSeconds: graceSeconds
       .default(60)
       .describe('How long the guest has to shut down before its power is cut.'),

@@ -1082,6 +1082,12 @@ spec:
                   enum:
                     - Delete
                     - Retain
+                progressDeadlineSeconds:
+                  description: How long a Release waits for the VM to be ready again, beyond its shutdown grace period and the import of its image. Defaults to 600.
+                  type: integer
+                  minimum: 1
+                  maximum: 2147483647
+                  format: int32
                 terminationGracePeriodSeconds:
                   default: 60
                   description: How long the guest has to shut down before its power is cut.

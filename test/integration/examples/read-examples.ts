@@ -1,5 +1,5 @@
 /** Loads the README and manifests of each folder in examples/. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { GAME_DEPLOYMENT, GAME_STATEFUL_SET, HOOK_TEMPLATE } from '../../../crds/api.ts';
@@ -35,7 +35,9 @@ export function readExamples(): Example[] {
 
 function readExample(folder: string): Example {
   const path = join(ROOT, 'examples', folder);
-  const names = readdirSync(path).filter((name) => name.endsWith('.yaml'));
+  // A Helm chart has no plain manifests. test/integration/release/vm-pool.full.test.ts installs it.
+  const isChart = existsSync(join(path, 'Chart.yaml'));
+  const names = isChart ? [] : readdirSync(path).filter((name) => name.endsWith('.yaml'));
   const objects = names.flatMap((name) => parseManifests(readFileSync(join(path, name), 'utf8')));
   const templates = objects.filter((object): object is HookTemplate & WithSpec => object.kind === HOOK_TEMPLATE.kind);
   return {

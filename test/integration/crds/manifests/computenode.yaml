@@ -56,6 +56,7 @@ spec:
   recoveryPolicy: Manual
   deletionPolicy: Retain
   terminationGracePeriodSeconds: 300
+  progressDeadlineSeconds: 900
 status:
   observedGeneration: 1
   phase: Running
