@@ -39,7 +39,6 @@ const STRUCTURAL_RULES: Record<string, (node: StructuralSchema) => boolean> = {
     preservesUnknownFields(node) ||
     node.maxProperties === 0 ||
     (node.properties ?? node.additionalProperties) !== undefined,
-  'its fields have descriptions': (node) => Object.values(node.properties ?? {}).every((field) => field.description),
   'required fields are declared': (node) => (node.required ?? []).every((name) => node.properties?.[name]),
   'an array has items and maxItems': (node) =>
     node.type !== 'array' || (node.items !== undefined && node.maxItems !== undefined),
@@ -73,6 +72,19 @@ describe.each(generatedFiles())('$path', ({ content }) => {
 
   test.each(Object.entries(STRUCTURAL_RULES))('every field: %s', (_, isValid) => {
     expect(all.filter(({ node }) => !isValid(node)).map(({ path }) => path)).toEqual([]);
+  });
+
+  test('every field has a description, in place or where a repeated object refers to', () => {
+    const descriptions = new Map(all.map(({ path, node }) => [path, node.description]));
+    for (const { path, node } of all) {
+      const first = /For its fields, see `(.+)`\.$/.exec(node.description ?? '')?.[1];
+      if (first === undefined) continue;
+      for (const field of walkSchema(node, '')) {
+        if (field.path !== '') descriptions.set(path + field.path, descriptions.get(first + field.path));
+      }
+    }
+    const fields = all.flatMap(({ path, node }) => Object.keys(node.properties ?? {}).map((name) => `${path}.${name}`));
+    expect(fields.filter((path) => !descriptions.get(path))).toEqual([]);
   });
 
   // A new default would change the objects that the BCS operators stored.

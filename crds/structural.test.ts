@@ -5,12 +5,12 @@ import { describedAt, toStructural } from './structural.ts';
 describe('converts zod schemas to structural schemas', () => {
   const cases: { name: string; schema: z.ZodType; want: object }[] = [
     {
-      name: 'the fields of a repeated object refer to the first',
+      name: 'a repeated object refers to the first for its fields',
       schema: describedAt('first', z.object({ a: z.boolean().optional().describe('Long.') })).describe('Second.'),
       want: {
         type: 'object',
-        description: 'Second.',
-        properties: { a: { type: 'boolean', description: 'See `first`.' } },
+        description: 'Second. For its fields, see `first`.',
+        properties: { a: { type: 'boolean' } },
       },
     },
     {

@@ -91,23 +91,22 @@ function assertLossless(schema: z.core.$ZodTypes, path: readonly (string | numbe
   }
 }
 
-/** For an object that a CRD repeats. Its fields refer to those at `path`, because a CRD's size is limited. */
+/** For an object that a CRD repeats. Its fields are described only at `path`, because a CRD's size is limited. */
 export const describedAt = <T extends z.ZodType>(path: string, schema: T): T => schema.meta({ describedAt: path });
 
-function referFieldsTo(path: string, node: StructuralSchema): StructuralSchema {
-  const refer = (field: StructuralSchema): StructuralSchema => ({
-    ...referFieldsTo(path, field),
-    description: `See \`${path}\`.`,
-  });
+function withoutDescriptions({ description: _, ...node }: StructuralSchema): StructuralSchema {
   return {
     ...node,
-    ...(node.items && { items: referFieldsTo(path, node.items) }),
-    ...(node.properties && { properties: mapValues(node.properties, refer) }),
+    ...(node.items && { items: withoutDescriptions(node.items) }),
+    ...(node.properties && { properties: mapValues(node.properties, withoutDescriptions) }),
   };
 }
 
 function convert({ describedAt, ...node }: ZodNode, path: string): StructuralSchema {
-  if (describedAt !== undefined) return referFieldsTo(describedAt, convert(node, path));
+  if (describedAt !== undefined) {
+    const description = `${node.description ?? ''} For its fields, see \`${describedAt}\`.`.trimStart();
+    return { description, ...withoutDescriptions(convert(node, path)) };
+  }
   if (node.anyOf !== undefined) return intOrString(node, node.anyOf, path);
   const result: StructuralSchema = withIntegerFormat(copyKeywords(node, path));
   if (node.items !== undefined) result.items = convert(node.items, `${path}[]`);

@@ -72,8 +72,8 @@ export const placementSchema = allocationSchema.extend({
 });
 
 /** For each further field of the status that has one of these. */
-export const otherAllocationSchema = describedAt('placement', allocationSchema);
-export const otherPlacementSchema = describedAt('placement', placementSchema);
+export const otherAllocationSchema = describedAt('status.placement', allocationSchema);
+export const otherPlacementSchema = describedAt('status.placement', placementSchema);
 
 export type Allocation = z.infer<typeof allocationSchema>;
 export type Placement = z.infer<typeof placementSchema>;

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
+import { describedAt } from '../structural.ts';
 import { otherPlacementSchema } from './allocation.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES, MAX_DATA_DISKS } from './disks.ts';
 import { restoreSchema } from './restore.ts';
@@ -35,8 +36,10 @@ const earlierDisksSchema = z.object({
       'The data disks beside that root disk that are yet to be copied to the current one. No guest boots meanwhile.',
     ),
   isReleased: z.boolean().optional().describe('True once the VM has released these disks.'),
-  restore: restoreSchema.optional().describe('The restore from a repository that created these disks.'),
-  rootCopy: rootCopySchema
+  restore: describedAt('status.restore', restoreSchema)
+    .optional()
+    .describe('The restore from a repository that created these disks.'),
+  rootCopy: describedAt('status.recovery.rootCopy', rootCopySchema)
     .optional()
     .describe('The restore that created this root disk, if its backup was in a claim.'),
   rootSizeGiB: count.optional().describe('Size of that root disk, rounded up.'),

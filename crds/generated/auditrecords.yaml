@@ -36,8 +36,7 @@ spec:
         openAPIV3Schema:
           description: AuditRecord holds an entry of the audit in Holdfast's own namespace, until Temporal has it. Only Holdfast writes it.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -48,10 +47,7 @@ spec:
             spec:
               description: Specification of the AuditRecord.
               type: object
-              required:
-                - namespace
-                - kind
-                - name
+              required: [namespace, kind, name]
               properties:
                 namespace:
                   type: string
@@ -76,11 +72,7 @@ spec:
                 stop:
                   description: The stop of that server.
                   type: object
-                  required:
-                    - time
-                    - podUid
-                    - cause
-                    - isForced
+                  required: [time, podUid, cause, isForced]
                   properties:
                     time:
                       type: string
@@ -97,18 +89,7 @@ spec:
                       maxLength: 253
                     cause:
                       type: string
-                      enum:
-                        - Update
-                        - ScaleIn
-                        - Replacement
-                        - Restart
-                        - Restore
-                        - GameServerDeletion
-                        - Eviction
-                        - Deletion
-                        - WorkloadDeletion
-                        - Taint
-                        - Disruption
+                      enum: [Update, ScaleIn, Replacement, Restart, Restore, GameServerDeletion, Eviction, Deletion, WorkloadDeletion, Taint, Disruption]
                       description: Why the server stops.
                     isInPlace:
                       description: True if the pod stays.
@@ -154,20 +135,11 @@ spec:
                     hook:
                       description: Absent if the stop needed no hook. A game that gives no answer has its hook `bypassed`.
                       type: string
-                      enum:
-                        - passed
-                        - failed
-                        - skipped
-                        - bypassed
-                        - unawaited
+                      enum: [passed, failed, skipped, bypassed, unawaited]
                     end:
                       description: How the game ended. Absent while the stop may still be called off.
                       type: string
-                      enum:
-                        - clean
-                        - failed
-                        - killed
-                        - unknown
+                      enum: [clean, failed, killed, unknown]
                     exitCode:
                       description: Its exit code.
                       type: integer

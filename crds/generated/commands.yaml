@@ -46,8 +46,7 @@ spec:
         openAPIV3Schema:
           description: Command sends one command to a rollout, a game server, a Release or a VM, under the name and the permissions of its creator.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -58,10 +57,7 @@ spec:
             spec:
               description: Specification of the Command.
               type: object
-              required:
-                - target
-                - verb
-                - user
+              required: [target, verb, user]
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
@@ -169,21 +165,12 @@ spec:
               properties:
                 target:
                   type: object
-                  required:
-                    - kind
-                    - name
+                  required: [kind, name]
                   description: The workload, guard, VM or Release, in the same namespace.
                   properties:
                     kind:
                       type: string
-                      enum:
-                        - GameDeployment
-                        - GameStatefulSet
-                        - Deployment
-                        - ComputeNode
-                        - Release
-                        - PlayerGuard
-                        - Namespace
+                      enum: [GameDeployment, GameStatefulSet, Deployment, ComputeNode, Release, PlayerGuard, Namespace]
                       description: Kind of the target. An audit names the Command's own `Namespace`.
                     name:
                       type: string
@@ -192,25 +179,7 @@ spec:
                       description: Name of the target.
                 verb:
                   type: string
-                  enum:
-                    - audit
-                    - pause
-                    - resume
-                    - skip
-                    - retry
-                    - abort
-                    - promote
-                    - admit
-                    - confirm
-                    - abandon
-                    - start
-                    - stop
-                    - restart
-                    - migrate
-                    - abortMigration
-                    - recover
-                    - restore
-                    - undoRestore
+                  enum: [audit, pause, resume, skip, retry, abort, promote, admit, confirm, abandon, start, stop, restart, migrate, abortMigration, recover, restore, undoRestore]
                   description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs, and `restart` also for game workloads and guards.
                 user:
                   type: string
@@ -271,9 +240,7 @@ spec:
                 mode:
                   description: "For a power command: `Hard` cuts the power. Defaults to `Soft`."
                   type: string
-                  enum:
-                    - Soft
-                    - Hard
+                  enum: [Soft, Hard]
                 gracePeriodSeconds:
                   description: "For a power command: how long the guest has to shut down."
                   type: integer
@@ -346,11 +313,7 @@ spec:
                 phase:
                   description: All but `Pending` are final.
                   type: string
-                  enum:
-                    - Pending
-                    - Applied
-                    - Rejected
-                    - Expired
+                  enum: [Pending, Applied, Rejected, Expired]
                 reason:
                   description: Why the Command was rejected or has expired, as one word.
                   type: string
@@ -379,10 +342,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - workflowId
-                      - runId
-                      - firstRunId
+                    required: [workflowId, runId, firstRunId]
                     properties:
                       workflowId:
                         type: string

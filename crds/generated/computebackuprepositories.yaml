@@ -43,8 +43,7 @@ spec:
         openAPIV3Schema:
           description: ComputeBackupRepository is a restic repository on S3-compatible storage. Its snapshots are listed as ComputeNodeBackups. Deleting it keeps the data.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -59,9 +58,7 @@ spec:
             spec:
               description: Specification of the ComputeBackupRepository.
               type: object
-              required:
-                - url
-                - secretName
+              required: [url, secretName]
               properties:
                 url:
                   type: string
@@ -106,10 +103,7 @@ spec:
                 phase:
                   description: "`Ready` once all snapshots are listed, and `Failed` while the repository cannot be read."
                   type: string
-                  enum:
-                    - Pending
-                    - Ready
-                    - Failed
+                  enum: [Pending, Ready, Failed]
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
                   type: string
@@ -195,9 +189,7 @@ spec:
                 staleLock:
                   description: Set while the lock of a failed task may remain.
                   type: object
-                  required:
-                    - taskId
-                    - since
+                  required: [taskId, since]
                   properties:
                     taskId:
                       type: string
@@ -218,20 +210,11 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - kind
-                      - attempts
-                      - at
-                      - reason
-                      - message
+                    required: [kind, attempts, at, reason, message]
                     properties:
                       kind:
                         type: string
-                        enum:
-                          - List
-                          - Unlock
-                          - Prune
-                          - Verify
+                        enum: [List, Unlock, Prune, Verify]
                         description: The kind of the task.
                       attempts:
                         type: integer
@@ -259,13 +242,7 @@ spec:
                 task:
                   description: The listing or maintenance that is under way.
                   type: object
-                  required:
-                    - id
-                    - kind
-                    - stage
-                    - isExclusive
-                    - since
-                    - generation
+                  required: [id, kind, stage, isExclusive, since, generation]
                   properties:
                     id:
                       type: string
@@ -273,19 +250,11 @@ spec:
                       description: Identifies this attempt.
                     kind:
                       type: string
-                      enum:
-                        - List
-                        - Unlock
-                        - Prune
-                        - Verify
+                      enum: [List, Unlock, Prune, Verify]
                       description: "`List`, `Unlock`, `Prune` or `Verify`. Each ends with a listing."
                     stage:
                       type: string
-                      enum:
-                        - Waiting
-                        - Creating
-                        - Running
-                        - Recording
+                      enum: [Waiting, Creating, Running, Recording]
                       description: "`Waiting` for other pods, `Creating` its own, `Running`, or `Recording` the result."
                     isExclusive:
                       type: boolean
@@ -325,10 +294,7 @@ spec:
                 stepError:
                   description: Why the next step cannot complete.
                   type: object
-                  required:
-                    - step
-                    - reason
-                    - message
+                  required: [step, reason, message]
                   properties:
                     step:
                       type: string
@@ -356,9 +322,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -367,10 +331,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

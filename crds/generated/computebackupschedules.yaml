@@ -55,8 +55,7 @@ spec:
         openAPIV3Schema:
           description: ComputeBackupSchedule backs up VMs or claims to a repository at set times, and removes their old backups. Deleting it keeps the backups.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -71,9 +70,7 @@ spec:
             spec:
               description: Specification of the ComputeBackupSchedule.
               type: object
-              required:
-                - repository
-                - cron
+              required: [repository, cron]
               properties:
                 repository:
                   type: string
@@ -109,9 +106,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -129,11 +124,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -172,9 +163,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -192,11 +181,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -216,8 +201,7 @@ spec:
                     before:
                       description: Makes the game save and then stop writing. If it fails, so does the backup.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -230,9 +214,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -258,8 +240,7 @@ spec:
                     after:
                       description: Undoes `before`. It runs whatever has failed, and is repeated until it succeeds or the game ends.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -272,9 +253,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -399,9 +378,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -410,10 +387,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

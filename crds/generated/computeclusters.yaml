@@ -42,8 +42,7 @@ spec:
         openAPIV3Schema:
           description: ComputeCluster is a cluster that runs ComputeNodes. If there is none, they run in the controller's own cluster.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -54,8 +53,7 @@ spec:
             spec:
               description: Specification of the ComputeCluster.
               type: object
-              required:
-                - availabilityZone
+              required: [availabilityZone]
               properties:
                 availabilityZone:
                   type: string
@@ -68,9 +66,7 @@ spec:
                 kubeconfigSecretRef:
                   description: "A kubeconfig with inline credentials: no exec plugin and no file path. Defaults to the controller's own cluster."
                   type: object
-                  required:
-                    - namespace
-                    - name
+                  required: [namespace, name]
                   properties:
                     namespace:
                       type: string
@@ -108,8 +104,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - key
+                    required: [key]
                     properties:
                       key:
                         type: string
@@ -165,9 +160,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -176,10 +169,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

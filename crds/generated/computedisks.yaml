@@ -52,8 +52,7 @@ spec:
         openAPIV3Schema:
           description: ComputeDisk shows a root disk that no ComputeNode holds. The controller writes it. Deleting it erases the disk.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -64,17 +63,11 @@ spec:
             spec:
               description: Specification of the ComputeDisk.
               type: object
-              required:
-                - state
-                - storage
-                - cluster
+              required: [state, storage, cluster]
               properties:
                 state:
                   type: string
-                  enum:
-                    - Retained
-                    - Orphaned
-                    - Lost
+                  enum: [Retained, Orphaned, Lost]
                   description: A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not. A `Lost` one was on a node that has been deleted.
                 reason:
                   description: "Why the disk is orphaned: `UsedByPod`, `HandedOver`, `Incomplete`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`."
@@ -92,17 +85,11 @@ spec:
                 nodeState:
                   description: Set if the only node that has the disk is cordoned, is marked for removal by an autoscaler, or is gone.
                   type: string
-                  enum:
-                    - Cordoned
-                    - BeingRemoved
-                    - Deleted
+                  enum: [Cordoned, BeingRemoved, Deleted]
                 drain:
                   description: Set while that node is cordoned or marked. A drain waits unless this is `Stays`.
                   type: string
-                  enum:
-                    - Moving
-                    - Blocked
-                    - Stays
+                  enum: [Moving, Blocked, Stays]
                 lostAt:
                   description: When the controller found the disk lost.
                   type: string
@@ -110,9 +97,7 @@ spec:
                 lastUsedBy:
                   description: The ComputeNode that last used the disk. Absent if none is recorded.
                   type: object
-                  required:
-                    - namespace
-                    - name
+                  required: [namespace, name]
                   properties:
                     namespace:
                       type: string
@@ -124,9 +109,7 @@ spec:
                       description: Its name.
                 storage:
                   type: string
-                  enum:
-                    - NodeLocal
-                    - PersistentVolumeClaim
+                  enum: [NodeLocal, PersistentVolumeClaim]
                   description: The kind of storage.
                 cluster:
                   type: string

@@ -63,8 +63,7 @@ spec:
         openAPIV3Schema:
           description: ComputeNodeBackup is a copy of a claim, or of a ComputeNode as of one instant. It fails unless it gets every file, or every disk that the VM does not exclude. The data of a backup in a repository stays when the object is deleted. Any other backup can store only the root disk, in a PersistentVolumeClaim that is deleted with the object.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -207,8 +206,7 @@ spec:
                     before:
                       description: Makes the game save and then stop writing. If it fails, so does the backup.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -221,9 +219,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -249,8 +245,7 @@ spec:
                     after:
                       description: Undoes `before`. It runs whatever has failed, and is repeated until it succeeds or the game ends.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -263,9 +258,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -291,9 +284,7 @@ spec:
                 stop:
                   description: "Stops the claim's servers first, once their players have left. It needs the label `compute.holdfast.dev/lock: all`, which keeps new pods off the claim. Immutable."
                   type: object
-                  required:
-                    - user
-                    - notAfter
+                  required: [user, notAfter]
                   properties:
                     user:
                       type: string
@@ -323,8 +314,7 @@ spec:
                 restore:
                   description: Restores another backup to the claim afterwards, as `holdfast restore` does. Immutable.
                   type: object
-                  required:
-                    - backup
+                  required: [backup]
                   properties:
                     backup:
                       type: string
@@ -340,21 +330,15 @@ spec:
                 atStop:
                   description: Set by Holdfast on the backups of `backupOnStop`. Immutable.
                   type: object
-                  required:
-                    - when
-                    - server
+                  required: [when, server]
                   properties:
                     when:
                       type: string
-                      enum:
-                        - Before
-                        - After
+                      enum: [Before, After]
                       description: "`Before` while the stop waits, or `After` the exit of the game."
                     server:
                       type: object
-                      required:
-                        - workload
-                        - runAsUser
+                      required: [workload, runAsUser]
                       description: The server that stops.
                       properties:
                         workload:
@@ -421,15 +405,7 @@ spec:
                 phase:
                   description: A `Failed` backup stays so, but a schedule may create another. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read. `Skipped` if a restore had no files to back up first.
                   type: string
-                  enum:
-                    - Pending
-                    - Copying
-                    - Completed
-                    - Failed
-                    - Lost
-                    - Unknown
-                    - Skipped
-                    - Terminating
+                  enum: [Pending, Copying, Completed, Failed, Lost, Unknown, Skipped, Terminating]
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
                   type: string
@@ -441,9 +417,7 @@ spec:
                 progress:
                   description: How far the backup is, while it is being taken.
                   type: object
-                  required:
-                    - diskBytes
-                    - diskTotalBytes
+                  required: [diskBytes, diskTotalBytes]
                   properties:
                     diskBytes:
                       type: integer
@@ -472,11 +446,7 @@ spec:
                 restarts:
                   description: Set once a drain or the loss of a pod has interrupted the backup.
                   type: object
-                  required:
-                    - count
-                    - at
-                    - reason
-                    - message
+                  required: [count, at, reason, message]
                   properties:
                     count:
                       type: integer
@@ -511,15 +481,11 @@ spec:
                 firmware:
                   description: The firmware of the VM's latest boot.
                   type: string
-                  enum:
-                    - BIOS
-                    - UEFI
+                  enum: [BIOS, UEFI]
                 source:
                   description: The VM at the time of the backup.
                   type: object
-                  required:
-                    - uuid
-                    - mac
+                  required: [uuid, mac]
                   properties:
                     uuid:
                       type: string
@@ -539,10 +505,7 @@ spec:
                 snapshot:
                   description: The backup in its repository, once it is complete.
                   type: object
-                  required:
-                    - id
-                    - takenAt
-                    - files
+                  required: [id, takenAt, files]
                   properties:
                     id:
                       type: string
@@ -560,14 +523,7 @@ spec:
                     vm:
                       description: What is needed to create the VM again. Absent for a claim.
                       type: object
-                      required:
-                        - namespace
-                        - name
-                        - uuid
-                        - mac
-                        - manifest
-                        - claims
-                        - hasUserData
+                      required: [namespace, name, uuid, mac, manifest, claims, hasUserData]
                       properties:
                         namespace:
                           type: string
@@ -599,11 +555,7 @@ spec:
                           description: The claims of the disks in the backup.
                           items:
                             type: object
-                            required:
-                              - name
-                              - sizeBytes
-                              - volumeMode
-                              - accessModes
+                            required: [name, sizeBytes, volumeMode, accessModes]
                             properties:
                               name:
                                 type: string
@@ -624,9 +576,7 @@ spec:
                                 maxLength: 253
                               volumeMode:
                                 type: string
-                                enum:
-                                  - Filesystem
-                                  - Block
+                                enum: [Filesystem, Block]
                                 description: Its volume mode.
                               accessModes:
                                 maxItems: 4
@@ -680,13 +630,7 @@ spec:
                     world:
                       description: The claim, and the server that ran on it. Absent for a VM.
                       type: object
-                      required:
-                        - namespace
-                        - name
-                        - uuid
-                        - size
-                        - accessModes
-                        - consistency
+                      required: [namespace, name, uuid, size, accessModes, consistency]
                       properties:
                         namespace:
                           type: string
@@ -733,9 +677,7 @@ spec:
                         server:
                           description: The server that ran on it, or last did.
                           type: object
-                          required:
-                            - workload
-                            - runAsUser
+                          required: [workload, runAsUser]
                           properties:
                             workload:
                               type: string
@@ -786,10 +728,7 @@ spec:
                                 format: int64
                         consistency:
                           type: string
-                          enum:
-                            - Stopped
-                            - Held
-                            - Running
+                          enum: [Stopped, Held, Running]
                           description: As `status.consistency`, when the copy began.
                         isAfterStop:
                           description: True if it has all that this server has saved.
@@ -800,9 +739,7 @@ spec:
                       description: The disks and the UEFI variables.
                       items:
                         type: object
-                        required:
-                          - name
-                          - virtualBytes
+                        required: [name, virtualBytes]
                         properties:
                           name:
                             type: string
@@ -816,9 +753,7 @@ spec:
                     problem:
                       description: Why the snapshot cannot be restored.
                       type: string
-                      enum:
-                        - Damaged
-                        - SnapshotMissing
+                      enum: [Damaged, SnapshotMissing]
                 damageFoundAt:
                   description: When this backup found damaged data in its repository. The repository then verifies all backups.
                   type: string
@@ -833,12 +768,7 @@ spec:
                 consistency:
                   description: "`Frozen` if the guest's file systems were frozen, and `Stopped` if the VM was off. `Crash` lacks what the guest had not flushed, as after a power cut. Absent if the backup has not recorded it. For a claim: `Stopped` if no pod could write to it, `Held` between the hooks, and otherwise `Running`."
                   type: string
-                  enum:
-                    - Frozen
-                    - Stopped
-                    - Crash
-                    - Held
-                    - Running
+                  enum: [Frozen, Stopped, Crash, Held, Running]
                 freezeError:
                   description: Why the file systems were not frozen.
                   type: string
@@ -846,16 +776,11 @@ spec:
                 freezeReason:
                   description: "`Disabled` by the VM's `spec.freeze.enabled`, `Suspended` after a freeze that did not end, or `Unanswered` if this backup may have left the guest frozen. Absent for any other cause."
                   type: string
-                  enum:
-                    - Disabled
-                    - Suspended
-                    - Unanswered
+                  enum: [Disabled, Suspended, Unanswered]
                 server:
                   description: The server of the claim.
                   type: object
-                  required:
-                    - workload
-                    - runAsUser
+                  required: [workload, runAsUser]
                   properties:
                     workload:
                       type: string
@@ -907,19 +832,11 @@ spec:
                 hold:
                   description: Set from the start of `spec.hooks.before` until `after` has succeeded.
                   type: object
-                  required:
-                    - stage
-                    - pod
-                    - podUid
-                    - process
-                    - hookRun
+                  required: [stage, pod, podUid, process, hookRun]
                   properties:
                     stage:
                       type: string
-                      enum:
-                        - Before
-                        - Held
-                        - After
+                      enum: [Before, Held, After]
                       description: "`Before` or `After` while that hook runs, and `Held` between."
                     pod:
                       type: string
@@ -955,16 +872,11 @@ spec:
                 restore:
                   description: How far `spec.restore` is.
                   type: object
-                  required:
-                    - phase
+                  required: [phase]
                   properties:
                     phase:
                       type: string
-                      enum:
-                        - Pending
-                        - Restoring
-                        - Completed
-                        - Failed
+                      enum: [Pending, Restoring, Completed, Failed]
                       description: "`Pending` while it waits for its turn or for a server."
                     reason:
                       description: Machine-readable cause of the phase, in CamelCase.
@@ -1017,10 +929,7 @@ spec:
                 transfer:
                   description: "The copy that is under way: to the repository, or to or from the claim."
                   type: object
-                  required:
-                    - id
-                    - stage
-                    - since
+                  required: [id, stage, since]
                   properties:
                     id:
                       type: string
@@ -1036,13 +945,7 @@ spec:
                       maxLength: 253
                     stage:
                       type: string
-                      enum:
-                        - Creating
-                        - Starting
-                        - Offered
-                        - Admitted
-                        - Copying
-                        - Sent
+                      enum: [Creating, Starting, Offered, Admitted, Copying, Sent]
                       description: "`Offered` once the backup's pod is ready, `Admitted` once the VM has accepted the transfer, and `Sent` once all data has left the sender."
                     since:
                       type: string
@@ -1079,12 +982,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - computeNodeUid
-                      - attempts
-                      - at
-                      - reason
-                      - message
+                    required: [computeNodeUid, attempts, at, reason, message]
                     properties:
                       computeNodeUid:
                         type: string
@@ -1112,10 +1010,7 @@ spec:
                 stepError:
                   description: Why the next step cannot complete.
                   type: object
-                  required:
-                    - step
-                    - reason
-                    - message
+                  required: [step, reason, message]
                   properties:
                     step:
                       type: string
@@ -1143,9 +1038,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -1154,10 +1047,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

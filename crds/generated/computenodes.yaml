@@ -46,8 +46,7 @@ spec:
         openAPIV3Schema:
           description: ComputeNode is a virtual machine. It runs as a pod, and its disk outlasts both.
           type: object
-          required:
-            - spec
+          required: [spec]
           x-kubernetes-validations:
             - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)) || has(self.spec.image) && has(self.spec.image.backup) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup)"
               message: The field image is immutable.
@@ -99,8 +98,7 @@ spec:
             spec:
               description: Specification of the ComputeNode.
               type: object
-              required:
-                - resources
+              required: [resources]
               x-kubernetes-validations:
                 - rule: "has(self.firmware) ? has(oldSelf.firmware) && self.firmware == oldSelf.firmware : !has(oldSelf.firmware)"
                   message: The field firmware is immutable.
@@ -153,9 +151,7 @@ spec:
               properties:
                 resources:
                   type: object
-                  required:
-                    - vcpus
-                    - memoryMiB
+                  required: [vcpus, memoryMiB]
                   description: Size of the VM. A change applies at the next start or restart.
                   properties:
                     vcpus:
@@ -191,9 +187,7 @@ spec:
                     storage:
                       description: "Where a new disk is created: `NodeLocal` in a directory of the node, and `PersistentVolumeClaim` in a new claim. Defaults to a claim if the cluster has a default StorageClass. Immutable once the VM has a disk."
                       type: string
-                      enum:
-                        - NodeLocal
-                        - PersistentVolumeClaim
+                      enum: [NodeLocal, PersistentVolumeClaim]
                     sizeGiB:
                       description: Size of the disk in GiB, at least the image's virtual size. Defaults to that size. Raising it grows the disk while the guest runs, or on SATA at its next boot.
                       type: integer
@@ -227,9 +221,7 @@ spec:
                 guestOS:
                   description: Defaults to `Linux`. `Windows` gives the guest the Hyper-V enlightenments, a clock in local time, and devices that need no extra driver. A change applies at the next start or restart.
                   type: string
-                  enum:
-                    - Linux
-                    - Windows
+                  enum: [Linux, Windows]
                 timeZone:
                   description: "With `guestOS: Windows`, the time zone of the hardware clock, such as `Europe/Berlin`. Defaults to UTC. A change applies at the next boot."
                   type: string
@@ -242,9 +234,7 @@ spec:
                 diskBus:
                   description: "How the guest sees its disks. Defaults to `Virtio`, or to `SATA` with `guestOS: Windows`. `SATA` is slower, and is for a guest without virtio drivers. A change applies at the next start or restart."
                   type: string
-                  enum:
-                    - Virtio
-                    - SATA
+                  enum: [Virtio, SATA]
                 dataDisks:
                   description: More disks. Adding or removing one applies at the next start or restart.
                   maxItems: 8
@@ -258,8 +248,7 @@ spec:
                       reason: FieldValueInvalid
                   items:
                     type: object
-                    required:
-                      - name
+                    required: [name]
                     x-kubernetes-validations:
                       - rule: has(self.sizeGiB) != has(self.claimName)
                         message: A data disk must have either a sizeGiB or a claimName.
@@ -375,8 +364,7 @@ spec:
                     tcpSocket:
                       description: Succeeds if the guest accepts a connection.
                       type: object
-                      required:
-                        - port
+                      required: [port]
                       properties:
                         port:
                           type: integer
@@ -391,8 +379,7 @@ spec:
                     httpGet:
                       description: Succeeds if the guest answers with a status from 200 to 399.
                       type: object
-                      required:
-                        - port
+                      required: [port]
                       properties:
                         port:
                           type: integer
@@ -417,9 +404,7 @@ spec:
                           default: HTTP
                           description: With `HTTPS`, the certificate is not verified.
                           type: string
-                          enum:
-                            - HTTP
-                            - HTTPS
+                          enum: [HTTP, HTTPS]
                     periodSeconds:
                       default: 5
                       description: Time between two probes.
@@ -452,8 +437,7 @@ spec:
                     tcpSocket:
                       description: Succeeds if the guest accepts a connection.
                       type: object
-                      required:
-                        - port
+                      required: [port]
                       properties:
                         port:
                           type: integer
@@ -468,8 +452,7 @@ spec:
                     httpGet:
                       description: Succeeds if the guest answers with a status from 200 to 399.
                       type: object
-                      required:
-                        - port
+                      required: [port]
                       properties:
                         port:
                           type: integer
@@ -494,9 +477,7 @@ spec:
                           default: HTTP
                           description: With `HTTPS`, the certificate is not verified.
                           type: string
-                          enum:
-                            - HTTP
-                            - HTTPS
+                          enum: [HTTP, HTTPS]
                     periodSeconds:
                       default: 10
                       description: Time between two probes.
@@ -575,17 +556,11 @@ spec:
                     mode:
                       description: "`Bridge` gives the guest the pod's address. `Nat` gives it 192.0.2.15, translated to the pod's address, so that it can move live. `Attached` connects it to the layer 2 network of `attachment`. `User` is qemu's user-mode network, which needs no privileges and forwards only `ports`. Defaults to `Nat`, or to `Bridge` with `addressing: Static` or `podAnnotations`. Once the VM is placed, the default is the mode that it has."
                       type: string
-                      enum:
-                        - Bridge
-                        - User
-                        - Nat
-                        - Attached
+                      enum: [Bridge, User, Nat, Attached]
                     model:
                       description: "The network card. Defaults to `Virtio`, or to `E1000` with `guestOS: Windows`. `E1000` is slower, and is for a guest without virtio drivers. A change applies at the next start or restart."
                       type: string
-                      enum:
-                        - Virtio
-                        - E1000
+                      enum: [Virtio, E1000]
                     attachment:
                       description: In Attached mode, the name of a NetworkAttachmentDefinition in the namespace of the VM's pod.
                       type: string
@@ -598,9 +573,7 @@ spec:
                       default: DHCP
                       description: How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.
                       type: string
-                      enum:
-                        - DHCP
-                        - Static
+                      enum: [DHCP, Static]
                     mac:
                       description: MAC address of the guest. Defaults to a generated one.
                       type: string
@@ -619,8 +592,7 @@ spec:
                         - protocol
                       items:
                         type: object
-                        required:
-                          - port
+                        required: [port]
                         properties:
                           port:
                             type: integer
@@ -632,9 +604,7 @@ spec:
                             default: TCP
                             description: "`TCP` or `UDP`."
                             type: string
-                            enum:
-                              - TCP
-                              - UDP
+                            enum: [TCP, UDP]
                     podAnnotations:
                       description: Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.
                       type: object
@@ -684,10 +654,7 @@ spec:
                       default: Auto
                       description: "`Auto` binds qemu's threads to a NUMA node if one has room for the VM, and otherwise leaves them unbound, as `None` always does. `SingleNode` requires a NUMA node, and never lets the guest's memory leave it."
                       type: string
-                      enum:
-                        - Auto
-                        - None
-                        - SingleNode
+                      enum: [Auto, None, SingleNode]
                     pinCPUs:
                       default: false
                       description: If true, each vCPU is pinned to a host CPU that no other VM is pinned to, and is not overcommitted.
@@ -774,9 +741,7 @@ spec:
                 firmware:
                   description: Defaults to `UEFI` for a disk that has booted with UEFI or can boot only with it, and otherwise to `BIOS`. Immutable.
                   type: string
-                  enum:
-                    - BIOS
-                    - UEFI
+                  enum: [BIOS, UEFI]
                 availabilityZone:
                   description: Only ComputeClusters in this zone are considered. Defaults to all. Immutable.
                   type: string
@@ -805,8 +770,7 @@ spec:
                 userDataSecretRef:
                   description: User data on the config drive. It is copied when the VM is provisioned. Immutable.
                   type: object
-                  required:
-                    - name
+                  required: [name]
                   properties:
                     name:
                       type: string
@@ -828,8 +792,7 @@ spec:
                 passwordSecretRef:
                   description: "With `guestOS: Windows`, the administrator's password on the config drive, for cloudbase-init. Immutable."
                   type: object
-                  required:
-                    - name
+                  required: [name]
                   properties:
                     name:
                       type: string
@@ -866,10 +829,7 @@ spec:
                     onCordon:
                       description: What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live. With `Stay`, a drain evicts the VM while it is stopped, and its disks stay on the node. By default, a cordon counts as `Live` and a drain as `LiveOrRestart`, but a stopped VM stays if the node has none of its disks.
                       type: string
-                      enum:
-                        - Stay
-                        - Live
-                        - LiveOrRestart
+                      enum: [Stay, Live, LiveOrRestart]
                 placement:
                   description: Constraints on the cluster and node, and on the target of a migration. Only a change of `nodeName` causes a migration.
                   type: object
@@ -900,9 +860,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - key
-                              - operator
+                            required: [key, operator]
                             x-kubernetes-validations:
                               - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                 message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -920,11 +878,7 @@ spec:
                                 description: The label key that the requirement applies to.
                               operator:
                                 type: string
-                                enum:
-                                  - In
-                                  - NotIn
-                                  - Exists
-                                  - DoesNotExist
+                                enum: [In, NotIn, Exists, DoesNotExist]
                                 description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                               values:
                                 description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -967,8 +921,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
+                        required: [key]
                         properties:
                           key:
                             type: string
@@ -1015,14 +968,11 @@ spec:
                   default: Running
                   description: Changing it starts or stops the VM. A later `start` or `stop` command overrides it until it changes again.
                   type: string
-                  enum:
-                    - Running
-                    - Stopped
+                  enum: [Running, Stopped]
                 restart:
                   description: Requests a restart.
                   type: object
-                  required:
-                    - id
+                  required: [id]
                   properties:
                     id:
                       type: string
@@ -1033,9 +983,7 @@ spec:
                       default: Soft
                       description: "`Soft` shuts the guest down through ACPI first. `Hard` cuts the power."
                       type: string
-                      enum:
-                        - Soft
-                        - Hard
+                      enum: [Soft, Hard]
                     gracePeriodSeconds:
                       description: How long a soft restart waits for the guest. Defaults to `terminationGracePeriodSeconds`.
                       type: integer
@@ -1046,9 +994,7 @@ spec:
                       default: Hard
                       description: "What happens when the grace period ends: `Hard` cuts the power, and `None` leaves the guest running."
                       type: string
-                      enum:
-                        - Hard
-                        - None
+                      enum: [Hard, None]
                     notAfter:
                       description: The restart expires if it has not reached the pod by this time. Defaults to one hour after it was observed.
                       type: string
@@ -1058,30 +1004,22 @@ spec:
                   default: Stop
                   description: What happens when the guest powers itself off.
                   type: string
-                  enum:
-                    - Stop
-                    - Restart
+                  enum: [Stop, Restart]
                 onCrash:
                   default: Restart
                   description: What happens when qemu exits unexpectedly, the guest panics or its watchdog expires. Restarts back off to 5 minutes.
                   type: string
-                  enum:
-                    - Restart
-                    - Stop
+                  enum: [Restart, Stop]
                 recoveryPolicy:
                   default: Reattach
                   description: "What happens when the pod is lost. `Reattach` creates a new pod on the same disks: on another node, if the old one is fenced and no disk is lost. `Manual` waits for a change of this field, or for a power command, or on a fenced node for `holdfast vm recover`."
                   type: string
-                  enum:
-                    - Reattach
-                    - Manual
+                  enum: [Reattach, Manual]
                 deletionPolicy:
                   default: Retain
                   description: What happens to the root disk when the ComputeNode is deleted. `Retain` keeps it until its ComputeDisk is deleted, and `Delete` erases it at once. A disk that `root.disk` or `root.claimName` names is always kept.
                   type: string
-                  enum:
-                    - Delete
-                    - Retain
+                  enum: [Delete, Retain]
                 progressDeadlineSeconds:
                   description: How long a Release waits for the VM to be ready again, beyond its shutdown grace period and the import of its image. Defaults to 600.
                   type: integer
@@ -1112,18 +1050,7 @@ spec:
                 phase:
                   description: Summary of the state of the VM.
                   type: string
-                  enum:
-                    - Pending
-                    - Provisioning
-                    - Starting
-                    - Running
-                    - Stopping
-                    - Stopped
-                    - Restarting
-                    - Failed
-                    - Lost
-                    - Unknown
-                    - Terminating
+                  enum: [Pending, Provisioning, Starting, Running, Stopping, Stopped, Restarting, Failed, Lost, Unknown, Terminating]
                 reason:
                   description: Machine-readable cause of the phase, in CamelCase.
                   type: string
@@ -1158,8 +1085,7 @@ spec:
                 sshKeys:
                   description: The edits of `spec.sshKeys`, and how far the guest has them.
                   type: object
-                  required:
-                    - current
+                  required: [current]
                   properties:
                     current:
                       maxItems: 32
@@ -1209,8 +1135,7 @@ spec:
                 lastCommand:
                   description: The latest command. It is recorded so that no command is applied twice.
                   type: object
-                  required:
-                    - time
+                  required: [time]
                   properties:
                     time:
                       type: string
@@ -1246,10 +1171,7 @@ spec:
                 lastInterruption:
                   description: The latest time that the guest lost its power, crashed or was found hung.
                   type: object
-                  required:
-                    - time
-                    - reason
-                    - message
+                  required: [time, reason, message]
                   properties:
                     time:
                       type: string
@@ -1279,18 +1201,14 @@ spec:
                 rootStorage:
                   description: Where the root disk is, as decided when the VM was placed. Absent if 0.9 or earlier placed it.
                   type: string
-                  enum:
-                    - NodeLocal
-                    - PersistentVolumeClaim
+                  enum: [NodeLocal, PersistentVolumeClaim]
                 dataDiskFiles:
                   description: The data disks that are files beside the root disk, including those of removed entries.
                   maxItems: 32
                   type: array
                   items:
                     type: object
-                    required:
-                      - name
-                      - sizeGiB
+                    required: [name, sizeGiB]
                     properties:
                       name:
                         type: string
@@ -1305,9 +1223,7 @@ spec:
                 firmware:
                   description: The firmware of the latest boot.
                   type: string
-                  enum:
-                    - BIOS
-                    - UEFI
+                  enum: [BIOS, UEFI]
                 configDriveSha256:
                   description: SHA-256 of the config drive of the latest boot.
                   type: string
@@ -1315,25 +1231,15 @@ spec:
                 power:
                   description: The power request in effect.
                   type: object
-                  required:
-                    - state
-                    - source
-                    - sequence
-                    - mode
-                    - gracePeriodSeconds
-                    - specState
+                  required: [state, source, sequence, mode, gracePeriodSeconds, specState]
                   properties:
                     state:
                       type: string
-                      enum:
-                        - Running
-                        - Stopped
+                      enum: [Running, Stopped]
                       description: The desired power state, from the latest spec change or command.
                     source:
                       type: string
-                      enum:
-                        - Spec
-                        - Command
+                      enum: [Spec, Command]
                       description: Where the latest request came from.
                     sequence:
                       type: integer
@@ -1349,9 +1255,7 @@ spec:
                       format: int32
                     mode:
                       type: string
-                      enum:
-                        - Soft
-                        - Hard
+                      enum: [Soft, Hard]
                       description: "`Soft` or `Hard`."
                     gracePeriodSeconds:
                       type: integer
@@ -1362,13 +1266,7 @@ spec:
                     restart:
                       description: The latest restart request.
                       type: object
-                      required:
-                        - sequence
-                        - mode
-                        - gracePeriodSeconds
-                        - fallback
-                        - notAfter
-                        - result
+                      required: [sequence, mode, gracePeriodSeconds, fallback, notAfter, result]
                       properties:
                         sequence:
                           type: integer
@@ -1378,9 +1276,7 @@ spec:
                           format: int32
                         mode:
                           type: string
-                          enum:
-                            - Soft
-                            - Hard
+                          enum: [Soft, Hard]
                           description: "`Soft` or `Hard`."
                         gracePeriodSeconds:
                           type: integer
@@ -1390,9 +1286,7 @@ spec:
                           format: int32
                         fallback:
                           type: string
-                          enum:
-                            - Hard
-                            - None
+                          enum: [Hard, None]
                           description: "`Hard` or `None`."
                         cd:
                           description: True if this one boot puts the CD first.
@@ -1404,19 +1298,11 @@ spec:
                           description: Time at which the restart expires.
                         result:
                           type: string
-                          enum:
-                            - Pending
-                            - Completed
-                            - GuestIgnored
-                            - NotRunning
-                            - Superseded
-                            - Expired
+                          enum: [Pending, Completed, GuestIgnored, NotRunning, Superseded, Expired]
                           description: "`Pending` until the restart has a result."
                     specState:
                       type: string
-                      enum:
-                        - Running
-                        - Stopped
+                      enum: [Running, Stopped]
                       description: The last observed `spec.powerState`.
                     specRestartId:
                       description: The last observed `spec.restart.id`.
@@ -1430,15 +1316,7 @@ spec:
                 placement:
                   description: Where the VM runs. The resources stay reserved while it is stopped.
                   type: object
-                  required:
-                    - cluster
-                    - clusterUid
-                    - node
-                    - cpuMillis
-                    - memoryMiB
-                    - instanceId
-                    - state
-                    - placedAt
+                  required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                   properties:
                     cluster:
                       type: string
@@ -1485,9 +1363,7 @@ spec:
                     machine:
                       description: The parts of the spec that need a new pod, as they were accepted.
                       type: object
-                      required:
-                        - vcpus
-                        - memoryMiB
+                      required: [vcpus, memoryMiB]
                       properties:
                         vcpus:
                           type: integer
@@ -1504,29 +1380,19 @@ spec:
                         networkMode:
                           description: The network mode.
                           type: string
-                          enum:
-                            - Bridge
-                            - User
-                            - Nat
-                            - Attached
+                          enum: [Bridge, User, Nat, Attached]
                         networkModel:
                           description: The network card. Absent for `Virtio`.
                           type: string
-                          enum:
-                            - Virtio
-                            - E1000
+                          enum: [Virtio, E1000]
                         diskBus:
                           description: The bus of the disks. Absent for `Virtio`.
                           type: string
-                          enum:
-                            - Virtio
-                            - SATA
+                          enum: [Virtio, SATA]
                         guestOS:
                           description: The system that the hardware is for. Absent for `Linux`.
                           type: string
-                          enum:
-                            - Linux
-                            - Windows
+                          enum: [Linux, Windows]
                         cpuModel:
                           description: The CPU model.
                           type: string
@@ -1537,9 +1403,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - volumeMode
+                            required: [name, volumeMode]
                             properties:
                               name:
                                 type: string
@@ -1551,9 +1415,7 @@ spec:
                                 maxLength: 253
                               volumeMode:
                                 type: string
-                                enum:
-                                  - Filesystem
-                                  - Block
+                                enum: [Filesystem, Block]
                                 description: The volume mode of the claim.
                               sizeMiB:
                                 description: The room for a disk file when the claim was attached. A new file gets this size.
@@ -1590,8 +1452,7 @@ spec:
                             tcpSocket:
                               description: Succeeds if the guest accepts a connection.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
@@ -1602,8 +1463,7 @@ spec:
                             httpGet:
                               description: Succeeds if the guest answers with a status from 200 to 399.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
@@ -1620,9 +1480,7 @@ spec:
                                   default: HTTP
                                   description: With `HTTPS`, the certificate is not verified.
                                   type: string
-                                  enum:
-                                    - HTTP
-                                    - HTTPS
+                                  enum: [HTTP, HTTPS]
                             periodSeconds:
                               default: 5
                               description: Time between two probes.
@@ -1666,10 +1524,7 @@ spec:
                       maxLength: 253
                     state:
                       type: string
-                      enum:
-                        - Reserved
-                        - Bound
-                        - Releasing
+                      enum: [Reserved, Bound, Releasing]
                       description: "`Reserved` until a pod is scheduled, then `Bound`. `Releasing` if no pod could be scheduled, or the VM needs other storage for its first disk."
                     placedAt:
                       type: string
@@ -1677,35 +1532,25 @@ spec:
                       format: date-time
                       description: Time of the decision.
                 nextPlacement:
-                  description: The resources reserved on the same node for a spec change that applies at the next start.
+                  description: The resources reserved on the same node for a spec change that applies at the next start. For its fields, see `status.placement`.
                   type: object
-                  required:
-                    - cluster
-                    - clusterUid
-                    - node
-                    - cpuMillis
-                    - memoryMiB
+                  required: [cluster, clusterUid, node, cpuMillis, memoryMiB]
                   properties:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     numaNode:
-                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -1715,196 +1560,139 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: See `placement`.
                       type: object
-                      required:
-                        - vcpus
-                        - memoryMiB
+                      required: [vcpus, memoryMiB]
                       properties:
                         vcpus:
                           type: integer
-                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Bridge
-                            - User
-                            - Nat
-                            - Attached
+                          enum: [Bridge, User, Nat, Attached]
                         networkModel:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Virtio
-                            - E1000
+                          enum: [Virtio, E1000]
                         diskBus:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Virtio
-                            - SATA
+                          enum: [Virtio, SATA]
                         guestOS:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Linux
-                            - Windows
+                          enum: [Linux, Windows]
                         cpuModel:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - volumeMode
+                            required: [name, volumeMode]
                             properties:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: See `placement`.
                               claimName:
-                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
                                 type: string
-                                enum:
-                                  - Filesystem
-                                  - Block
-                                description: See `placement`.
+                                enum: [Filesystem, Block]
                               sizeMiB:
-                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: See `placement`.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: See `placement`.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - HTTP
-                                    - HTTPS
+                                  enum: [HTTP, HTTPS]
                             periodSeconds:
                               default: 5
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                 refusedChange:
                   description: A spec change that Holdfast reverted, because the cluster did not run the new pod.
                   type: object
-                  required:
-                    - generation
-                    - sequence
-                    - message
+                  required: [generation, sequence, message]
                   properties:
                     generation:
                       type: integer
@@ -1922,35 +1710,25 @@ spec:
                       maxLength: 4096
                       description: Why the cluster did not run the new pod.
                 proposedPlacement:
-                  description: A placement that is being checked against concurrent ones.
+                  description: A placement that is being checked against concurrent ones. For its fields, see `status.placement`.
                   type: object
-                  required:
-                    - cluster
-                    - clusterUid
-                    - node
-                    - cpuMillis
-                    - memoryMiB
+                  required: [cluster, clusterUid, node, cpuMillis, memoryMiB]
                   properties:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     numaNode:
-                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -1960,199 +1738,139 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: See `placement`.
                       type: object
-                      required:
-                        - vcpus
-                        - memoryMiB
+                      required: [vcpus, memoryMiB]
                       properties:
                         vcpus:
                           type: integer
-                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Bridge
-                            - User
-                            - Nat
-                            - Attached
+                          enum: [Bridge, User, Nat, Attached]
                         networkModel:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Virtio
-                            - E1000
+                          enum: [Virtio, E1000]
                         diskBus:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Virtio
-                            - SATA
+                          enum: [Virtio, SATA]
                         guestOS:
-                          description: See `placement`.
                           type: string
-                          enum:
-                            - Linux
-                            - Windows
+                          enum: [Linux, Windows]
                         cpuModel:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - volumeMode
+                            required: [name, volumeMode]
                             properties:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: See `placement`.
                               claimName:
-                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
                                 type: string
-                                enum:
-                                  - Filesystem
-                                  - Block
-                                description: See `placement`.
+                                enum: [Filesystem, Block]
                               sizeMiB:
-                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: See `placement`.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: See `placement`.
                               type: object
-                              required:
-                                - port
+                              required: [port]
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - HTTP
-                                    - HTTPS
+                                  enum: [HTTP, HTTPS]
                             periodSeconds:
                               default: 5
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                 migration:
                   description: The latest migration to another node.
                   type: object
-                  required:
-                    - sequence
-                    - cause
-                    - strategy
-                    - phase
-                    - transitions
-                    - sourceNode
+                  required: [sequence, cause, strategy, phase, transitions, sourceNode]
                   properties:
                     sequence:
                       type: integer
@@ -2162,17 +1880,11 @@ spec:
                       format: int32
                     cause:
                       type: string
-                      enum:
-                        - Command
-                        - Cordon
-                        - Start
+                      enum: [Command, Cordon, Start]
                       description: What asked for the migration.
                     strategy:
                       type: string
-                      enum:
-                        - Live
-                        - LiveOrRestart
-                        - Restart
+                      enum: [Live, LiveOrRestart, Restart]
                       description: How a running guest may be moved.
                     requestedNode:
                       description: The node that the command named.
@@ -2181,23 +1893,10 @@ spec:
                     mode:
                       description: How the VM moves. Known once there is a target.
                       type: string
-                      enum:
-                        - Live
-                        - Restart
-                        - Stopped
+                      enum: [Live, Restart, Stopped]
                     phase:
                       type: string
-                      enum:
-                        - Pending
-                        - Preparing
-                        - Copying
-                        - Switching
-                        - Yielded
-                        - Accepted
-                        - Completed
-                        - Aborting
-                        - Refused
-                        - Failed
+                      enum: [Pending, Preparing, Copying, Switching, Yielded, Accepted, Completed, Aborting, Refused, Failed]
                       description: "`Completed` and `Failed` are final. From `Accepted` on, the target has the disk."
                     reason:
                       description: Why the migration waits, or why it is given up, in CamelCase.
@@ -2213,23 +1912,11 @@ spec:
                       description: The phases so far, in order.
                       items:
                         type: object
-                        required:
-                          - phase
-                          - at
+                        required: [phase, at]
                         properties:
                           phase:
                             type: string
-                            enum:
-                              - Pending
-                              - Preparing
-                              - Copying
-                              - Switching
-                              - Yielded
-                              - Accepted
-                              - Completed
-                              - Aborting
-                              - Refused
-                              - Failed
+                            enum: [Pending, Preparing, Copying, Switching, Yielded, Accepted, Completed, Aborting, Refused, Failed]
                             description: The phase that began.
                           at:
                             type: string
@@ -2255,9 +1942,7 @@ spec:
                     progress:
                       description: The latest report of the source.
                       type: object
-                      required:
-                        - diskBytes
-                        - diskTotalBytes
+                      required: [diskBytes, diskTotalBytes]
                       properties:
                         diskBytes:
                           type: integer
@@ -2296,38 +1981,25 @@ spec:
                               maximum: 2147483647
                               format: int32
                     peer:
-                      description: "The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone."
+                      description: "The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone. For its fields, see `status.placement`."
                       type: object
-                      required:
-                        - cluster
-                        - clusterUid
-                        - node
-                        - cpuMillis
-                        - memoryMiB
-                        - instanceId
-                        - state
-                        - placedAt
+                      required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -2337,246 +2009,171 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
-                          required:
-                            - vcpus
-                            - memoryMiB
+                          required: [vcpus, memoryMiB]
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Bridge
-                                - User
-                                - Nat
-                                - Attached
+                              enum: [Bridge, User, Nat, Attached]
                             networkModel:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - E1000
+                              enum: [Virtio, E1000]
                             diskBus:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - SATA
+                              enum: [Virtio, SATA]
                             guestOS:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Linux
-                                - Windows
+                              enum: [Linux, Windows]
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - volumeMode
+                                required: [name, volumeMode]
                                 properties:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
                                     type: string
-                                    enum:
-                                      - Filesystem
-                                      - Block
-                                    description: See `placement`.
+                                    enum: [Filesystem, Block]
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
-                                      enum:
-                                        - HTTP
-                                        - HTTPS
+                                      enum: [HTTP, HTTPS]
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
                           type: string
-                          enum:
-                            - Reserved
-                            - Bound
-                            - Releasing
-                          description: See `placement`.
+                          enum: [Reserved, Bound, Releasing]
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     standby:
-                      description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`.
+                      description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`. For its fields, see `status.placement`.
                       type: object
-                      required:
-                        - cluster
-                        - clusterUid
-                        - node
-                        - cpuMillis
-                        - memoryMiB
-                        - instanceId
-                        - state
-                        - placedAt
+                      required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -2586,225 +2183,159 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
-                          required:
-                            - vcpus
-                            - memoryMiB
+                          required: [vcpus, memoryMiB]
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Bridge
-                                - User
-                                - Nat
-                                - Attached
+                              enum: [Bridge, User, Nat, Attached]
                             networkModel:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - E1000
+                              enum: [Virtio, E1000]
                             diskBus:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - SATA
+                              enum: [Virtio, SATA]
                             guestOS:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Linux
-                                - Windows
+                              enum: [Linux, Windows]
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - volumeMode
+                                required: [name, volumeMode]
                                 properties:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
                                     type: string
-                                    enum:
-                                      - Filesystem
-                                      - Block
-                                    description: See `placement`.
+                                    enum: [Filesystem, Block]
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
-                                      enum:
-                                        - HTTP
-                                        - HTTPS
+                                      enum: [HTTP, HTTPS]
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
                           type: string
-                          enum:
-                            - Reserved
-                            - Bound
-                            - Releasing
-                          description: See `placement`.
+                          enum: [Reserved, Bound, Releasing]
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     power:
                       description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
-                      required:
-                        - state
-                        - sequence
+                      required: [state, sequence]
                       properties:
                         state:
                           type: string
-                          enum:
-                            - Running
-                            - Stopped
+                          enum: [Running, Stopped]
                           description: "`Running` or `Stopped`."
                         sequence:
                           type: integer
@@ -2852,15 +2383,11 @@ spec:
                     networkMode:
                       description: Set if its last VM had this network mode.
                       type: string
-                      enum:
-                        - Nat
+                      enum: [Nat]
                 activeCopy:
                   description: The backup or restore that is under way. Other backups, restores and migrations wait for it.
                   type: object
-                  required:
-                    - id
-                    - backup
-                    - role
+                  required: [id, backup, role]
                   properties:
                     id:
                       type: string
@@ -2872,21 +2399,12 @@ spec:
                       description: Name of the ComputeNodeBackup.
                     role:
                       type: string
-                      enum:
-                        - Source
-                        - Target
+                      enum: [Source, Target]
                       description: "`Source` while the VM is backed up, and `Target` while it is restored."
                 restore:
                   description: The latest restore from a repository.
                   type: object
-                  required:
-                    - id
-                    - backup
-                    - repository
-                    - snapshot
-                    - takenAt
-                    - source
-                    - files
+                  required: [id, backup, repository, snapshot, takenAt, source, files]
                   properties:
                     id:
                       type: string
@@ -2911,11 +2429,7 @@ spec:
                       description: The point in time at which all disks were captured, or the copy of a claim began.
                     source:
                       type: object
-                      required:
-                        - namespace
-                        - name
-                        - uuid
-                        - hasUserData
+                      required: [namespace, name, uuid, hasUserData]
                       description: The VM that was backed up.
                       properties:
                         namespace:
@@ -2943,9 +2457,7 @@ spec:
                       description: The disks and the UEFI variables.
                       items:
                         type: object
-                        required:
-                          - name
-                          - virtualBytes
+                        required: [name, virtualBytes]
                         properties:
                           name:
                             type: string
@@ -2984,8 +2496,7 @@ spec:
                     task:
                       description: What the restic pod is doing.
                       type: object
-                      required:
-                        - id
+                      required: [id]
                       properties:
                         id:
                           type: string
@@ -2997,8 +2508,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - volume
+                            required: [volume]
                             properties:
                               dataDisk:
                                 description: Name of the data disk. Absent for the root disk.
@@ -3017,11 +2527,7 @@ spec:
                     failure:
                       description: Why the restore is retried.
                       type: object
-                      required:
-                        - attempts
-                        - at
-                        - reason
-                        - message
+                      required: [attempts, at, reason, message]
                       properties:
                         attempts:
                           type: integer
@@ -3048,8 +2554,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - volume
+                        required: [volume]
                         properties:
                           dataDisk:
                             description: Name of the data disk. Absent for the root disk.
@@ -3073,11 +2578,7 @@ spec:
                 recovery:
                   description: The latest recovery from a dead node, or restore in place.
                   type: object
-                  required:
-                    - sequence
-                    - node
-                    - phase
-                    - lastCommandAt
+                  required: [sequence, node, phase, lastCommandAt]
                   properties:
                     sequence:
                       type: integer
@@ -3088,9 +2589,7 @@ spec:
                     cause:
                       description: "`Restore` for a restore in place, and `Undo` for `holdfast vm undo-restore`. Absent for a recovery from a dead node."
                       type: string
-                      enum:
-                        - Restore
-                        - Undo
+                      enum: [Restore, Undo]
                     isAutomatic:
                       description: True if Holdfast began the recovery, because the node was fenced.
                       type: boolean
@@ -3104,10 +2603,7 @@ spec:
                       maxLength: 253
                     phase:
                       type: string
-                      enum:
-                        - Pending
-                        - Placed
-                        - Cancelled
+                      enum: [Pending, Placed, Cancelled]
                       description: "`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned."
                     message:
                       description: Why a restore in place, or an automatic recovery, was cancelled.
@@ -3119,38 +2615,25 @@ spec:
                       format: date-time
                       description: Time of the latest command, or 1970 before the first. Earlier commands are not applied again.
                     previous:
-                      description: The previous placement, kept until its Secret and PodDisruptionBudget are deleted.
+                      description: The previous placement, kept until its Secret and PodDisruptionBudget are deleted. For its fields, see `status.placement`.
                       type: object
-                      required:
-                        - cluster
-                        - clusterUid
-                        - node
-                        - cpuMillis
-                        - memoryMiB
-                        - instanceId
-                        - state
-                        - placedAt
+                      required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -3160,213 +2643,151 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
-                          required:
-                            - vcpus
-                            - memoryMiB
+                          required: [vcpus, memoryMiB]
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Bridge
-                                - User
-                                - Nat
-                                - Attached
+                              enum: [Bridge, User, Nat, Attached]
                             networkModel:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - E1000
+                              enum: [Virtio, E1000]
                             diskBus:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Virtio
-                                - SATA
+                              enum: [Virtio, SATA]
                             guestOS:
-                              description: See `placement`.
                               type: string
-                              enum:
-                                - Linux
-                                - Windows
+                              enum: [Linux, Windows]
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - volumeMode
+                                required: [name, volumeMode]
                                 properties:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
                                     type: string
-                                    enum:
-                                      - Filesystem
-                                      - Block
-                                    description: See `placement`.
+                                    enum: [Filesystem, Block]
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
-                                  required:
-                                    - port
+                                  required: [port]
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
-                                      enum:
-                                        - HTTP
-                                        - HTTPS
+                                      enum: [HTTP, HTTPS]
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
                           type: string
-                          enum:
-                            - Reserved
-                            - Bound
-                            - Releasing
-                          description: See `placement`.
+                          enum: [Reserved, Bound, Releasing]
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     isPreviousUnused:
                       description: True if `previous` was an earlier attempt, which never booted.
                       type: boolean
@@ -3392,9 +2813,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - name
-                          - replacement
+                        required: [name, replacement]
                         properties:
                           name:
                             type: string
@@ -3407,10 +2826,7 @@ spec:
                     rootCopy:
                       description: Set if the root disk was restored in place from a backup in a claim.
                       type: object
-                      required:
-                        - id
-                        - backup
-                        - at
+                      required: [id, backup, at]
                       properties:
                         id:
                           type: string
@@ -3428,44 +2844,28 @@ spec:
                     earlier:
                       description: The disks that the VM had before its latest restore in place.
                       type: object
-                      required:
-                        - placement
-                        - replacedAt
-                        - boots
+                      required: [placement, replacedAt, boots]
                       properties:
                         placement:
+                          description: The placement of these disks. It lists only the data disks that were replaced. For its fields, see `status.placement`.
                           type: object
-                          required:
-                            - cluster
-                            - clusterUid
-                            - node
-                            - cpuMillis
-                            - memoryMiB
-                            - instanceId
-                            - state
-                            - placedAt
-                          description: The placement of these disks. It lists only the data disks that were replaced.
+                          required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                           properties:
                             cluster:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             clusterUid:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             node:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             numaNode:
-                              description: See `placement`.
                               type: integer
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             pinnedCPUs:
-                              description: See `placement`.
                               maxItems: 255
                               type: array
                               items:
@@ -3475,213 +2875,151 @@ spec:
                                 format: int32
                             cpuMillis:
                               type: integer
-                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             isDiskOnly:
-                              description: See `placement`.
                               type: boolean
                             machine:
-                              description: See `placement`.
                               type: object
-                              required:
-                                - vcpus
-                                - memoryMiB
+                              required: [vcpus, memoryMiB]
                               properties:
                                 vcpus:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 255
                                   format: int32
                                 memoryMiB:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 64
                                   maximum: 4194304
                                   format: int32
                                 networkMode:
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - Bridge
-                                    - User
-                                    - Nat
-                                    - Attached
+                                  enum: [Bridge, User, Nat, Attached]
                                 networkModel:
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - Virtio
-                                    - E1000
+                                  enum: [Virtio, E1000]
                                 diskBus:
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - Virtio
-                                    - SATA
+                                  enum: [Virtio, SATA]
                                 guestOS:
-                                  description: See `placement`.
                                   type: string
-                                  enum:
-                                    - Linux
-                                    - Windows
+                                  enum: [Linux, Windows]
                                 cpuModel:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 dataDisks:
-                                  description: See `placement`.
                                   maxItems: 8
                                   type: array
                                   items:
                                     type: object
-                                    required:
-                                      - name
-                                      - volumeMode
+                                    required: [name, volumeMode]
                                     properties:
                                       name:
                                         type: string
                                         maxLength: 253
-                                        description: See `placement`.
                                       claimName:
-                                        description: See `placement`.
                                         type: string
                                         maxLength: 253
                                       volumeMode:
                                         type: string
-                                        enum:
-                                          - Filesystem
-                                          - Block
-                                        description: See `placement`.
+                                        enum: [Filesystem, Block]
                                       sizeMiB:
-                                        description: See `placement`.
                                         type: integer
                                         minimum: 0
                                         maximum: 2147483647
                                         format: int32
                                       isShared:
-                                        description: See `placement`.
                                         type: boolean
                                 cdrom:
-                                  description: See `placement`.
                                   type: object
                                   properties:
                                     containerDisk:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     pullSecretName:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 253
                                     sha256:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 64
                                     bootFirst:
-                                      description: See `placement`.
                                       type: boolean
                                 readinessProbe:
-                                  description: See `placement`.
                                   type: object
                                   properties:
                                     tcpSocket:
-                                      description: See `placement`.
                                       type: object
-                                      required:
-                                        - port
+                                      required: [port]
                                       properties:
                                         port:
                                           type: integer
-                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                     httpGet:
-                                      description: See `placement`.
                                       type: object
-                                      required:
-                                        - port
+                                      required: [port]
                                       properties:
                                         port:
                                           type: integer
-                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                         path:
                                           default: /
-                                          description: See `placement`.
                                           type: string
                                           maxLength: 512
                                         scheme:
                                           default: HTTP
-                                          description: See `placement`.
                                           type: string
-                                          enum:
-                                            - HTTP
-                                            - HTTPS
+                                          enum: [HTTP, HTTPS]
                                     periodSeconds:
                                       default: 5
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 3600
                                       format: int32
                                     timeoutSeconds:
                                       default: 3
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 60
                                       format: int32
                                     failureThreshold:
                                       default: 3
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 100
                                       format: int32
                             diskId:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             claimName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             instanceId:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             adoptedBy:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             owner:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             state:
                               type: string
-                              enum:
-                                - Reserved
-                                - Bound
-                                - Releasing
-                              description: See `placement`.
+                              enum: [Reserved, Bound, Releasing]
                             placedAt:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: See `placement`.
                         replacedAt:
                           type: string
                           maxLength: 64
@@ -3702,51 +3040,33 @@ spec:
                           description: True once the VM has released these disks.
                           type: boolean
                         restore:
-                          description: The restore from a repository that created these disks.
+                          description: The restore from a repository that created these disks. For its fields, see `status.restore`.
                           type: object
-                          required:
-                            - id
-                            - backup
-                            - repository
-                            - snapshot
-                            - takenAt
-                            - source
-                            - files
+                          required: [id, backup, repository, snapshot, takenAt, source, files]
                           properties:
                             id:
                               type: string
                               maxLength: 253
-                              description: Identifies the restore across its attempts.
                             backup:
                               type: string
                               maxLength: 253
-                              description: Name of the ComputeNodeBackup.
                             repository:
                               type: string
                               maxLength: 253
-                              description: Name of its ComputeBackupRepository.
                             snapshot:
                               type: string
                               maxLength: 253
-                              description: restic's ID of its snapshot.
                             takenAt:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: The point in time at which all disks were captured, or the copy of a claim began.
                             source:
                               type: object
-                              required:
-                                - namespace
-                                - name
-                                - uuid
-                                - hasUserData
-                              description: The VM that was backed up.
+                              required: [namespace, name, uuid, hasUserData]
                               properties:
                                 namespace:
                                   type: string
                                   maxLength: 253
-                                  description: Namespace of the ComputeNode.
                                 name:
                                   type: string
                                   maxLength: 253
@@ -3754,103 +3074,75 @@ spec:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                                       message: The name must contain only lower case letters, digits, - and dots.
                                       reason: FieldValueInvalid
-                                  description: Its name.
                                 uuid:
                                   type: string
                                   maxLength: 253
-                                  description: Its UUID.
                                 hasUserData:
                                   type: boolean
-                                  description: True if the snapshot has its user data.
                             files:
                               maxItems: 10
                               type: array
-                              description: The disks and the UEFI variables.
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - virtualBytes
+                                required: [name, virtualBytes]
                                 properties:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: Name of the file in the snapshot.
                                   virtualBytes:
                                     type: integer
-                                    description: The size that the guest sees.
                                     minimum: 0
                                     format: int64
                             lineage:
-                              description: The history of the disks up to that backup, newest first.
                               maxItems: 16
                               type: array
                               items:
                                 type: object
                                 properties:
                                   id:
-                                    description: "Identifies the period: the VM's UID, or the ID of the restore that began it. If absent, backups are matched to the period by their time."
                                     type: string
                                     maxLength: 253
                                   since:
-                                    description: When the period began. Absent if no earlier VM had this UUID.
                                     type: string
                                     maxLength: 64
                                     format: date-time
                                   until:
-                                    description: The `takenAt` of the backup from which the next period was restored.
                                     type: string
                                     maxLength: 64
                                     format: date-time
                             userDataFor:
-                              description: The instance ID whose Secret has the user data.
                               type: string
                               maxLength: 253
                             task:
-                              description: What the restic pod is doing.
                               type: object
-                              required:
-                                - id
+                              required: [id]
                               properties:
                                 id:
                                   type: string
                                   maxLength: 253
-                                  description: Identifies this attempt.
                                 disks:
-                                  description: The disks that it restores. Absent if it fetches the user data.
                                   maxItems: 9
                                   type: array
                                   items:
                                     type: object
-                                    required:
-                                      - volume
+                                    required: [volume]
                                     properties:
                                       dataDisk:
-                                        description: Name of the data disk. Absent for the root disk.
                                         type: string
                                         maxLength: 253
                                       volume:
                                         type: string
                                         maxLength: 253
-                                        description: Its claim, or its directory on the node.
                                       isBesideRoot:
-                                        description: True for a data disk in the volume of the root disk.
                                         type: boolean
                                       isKept:
-                                        description: True if the volume keeps the data that it had.
                                         type: boolean
                             failure:
-                              description: Why the restore is retried.
                               type: object
-                              required:
-                                - attempts
-                                - at
-                                - reason
-                                - message
+                              required: [attempts, at, reason, message]
                               properties:
                                 attempts:
                                   type: integer
-                                  description: The number of consecutive failures.
                                   minimum: 0
                                   maximum: 2147483647
                                   format: int32
@@ -3858,64 +3150,48 @@ spec:
                                   type: string
                                   maxLength: 64
                                   format: date-time
-                                  description: Time of the latest one.
                                 reason:
                                   type: string
                                   maxLength: 253
-                                  description: Its cause, in CamelCase.
                                 message:
                                   type: string
                                   maxLength: 4096
-                                  description: Human-readable form of `reason`.
                             disks:
-                              description: The disks whose restore has finished.
                               maxItems: 9
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - volume
+                                required: [volume]
                                 properties:
                                   dataDisk:
-                                    description: Name of the data disk. Absent for the root disk.
                                     type: string
                                     maxLength: 253
                                   volume:
                                     type: string
                                     maxLength: 253
-                                    description: Its claim, or its directory on the node.
                                   isBesideRoot:
-                                    description: True for a data disk in the volume of the root disk.
                                     type: boolean
                                   isKept:
-                                    description: True if the volume keeps the data that it had.
                                     type: boolean
                             completedAt:
-                              description: When the restore of all disks finished. The guest does not boot before that.
                               type: string
                               maxLength: 64
                               format: date-time
                         rootCopy:
-                          description: The restore that created this root disk, if its backup was in a claim.
+                          description: The restore that created this root disk, if its backup was in a claim. For its fields, see `status.recovery.rootCopy`.
                           type: object
-                          required:
-                            - id
-                            - backup
-                            - at
+                          required: [id, backup, at]
                           properties:
                             id:
                               type: string
                               maxLength: 253
-                              description: Identifies the restore.
                             backup:
                               type: string
                               maxLength: 253
-                              description: Name of the ComputeNodeBackup.
                             at:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: When the restore began.
                         rootSizeGiB:
                           description: Size of that root disk, rounded up.
                           type: integer
@@ -3928,9 +3204,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - sizeGiB
+                            required: [name, sizeGiB]
                             properties:
                               name:
                                 type: string
@@ -3958,10 +3232,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - cluster
-                      - reason
-                      - message
+                    required: [cluster, reason, message]
                     properties:
                       cluster:
                         type: string
@@ -3991,10 +3262,7 @@ spec:
                 stepError:
                   description: Why the next step cannot complete.
                   type: object
-                  required:
-                    - step
-                    - reason
-                    - message
+                  required: [step, reason, message]
                   properties:
                     step:
                       type: string
@@ -4022,9 +3290,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -4033,10 +3299,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

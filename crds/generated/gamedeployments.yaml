@@ -86,8 +86,7 @@ spec:
         openAPIV3Schema:
           description: GameDeployment manages interchangeable pods, with in-place updates, canary steps and lifecycle hooks.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -98,9 +97,7 @@ spec:
             spec:
               description: Specification of the GameDeployment.
               type: object
-              required:
-                - selector
-                - template
+              required: [selector, template]
               x-kubernetes-validations:
                 - rule: "!has(self.selector.matchLabels) || size(self.selector.matchLabels) == 0 || (has(self.template.metadata) && has(self.template.metadata.labels) && self.selector.matchLabels.all(key, key in self.template.metadata.labels && self.template.metadata.labels[key] == self.selector.matchLabels[key]))"
                   message: The labels of the template must contain every label of selector.matchLabels with the same value.
@@ -214,9 +211,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -234,11 +229,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -253,8 +244,7 @@ spec:
                                   reason: FieldValueInvalid
                 template:
                   type: object
-                  required:
-                    - spec
+                  required: [spec]
                   description: The pod template. It accepts every pod field that the cluster supports. Changing it starts a rollout.
                   properties:
                     metadata:
@@ -286,8 +276,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     spec:
                       type: object
-                      required:
-                        - containers
+                      required: [containers]
                       description: A standard PodSpec. Fields that are not listed here are preserved.
                       properties:
                         containers:
@@ -300,9 +289,7 @@ spec:
                           description: Containers of the pod; at least one is required. All standard container fields are accepted.
                           items:
                             type: object
-                            required:
-                              - name
-                              - image
+                            required: [name, image]
                             properties:
                               name:
                                 type: string
@@ -320,8 +307,7 @@ spec:
                 fleet:
                   description: Lets a matchmaker claim pods. A claimed pod is not updated or scaled in. Unless it is only reserved, it does not count toward `replicas`, the partition or `maxUnavailable`. Partitions must be percentages, but `canaryReplicas` can be a number.
                   type: object
-                  required:
-                    - maxPods
+                  required: [maxPods]
                   properties:
                     maxPods:
                       type: integer
@@ -344,8 +330,7 @@ spec:
                     freeSeats:
                       description: Keeps seats free, by running more unclaimed pods than `replicas`, unless that is 0. Seats on claimed pods count, unless those are outdated, leaving, unready or closed.
                       type: object
-                      required:
-                        - min
+                      required: [min]
                       properties:
                         min:
                           type: integer
@@ -469,10 +454,7 @@ spec:
                       reason: FieldValueInvalid
                   items:
                     type: object
-                    required:
-                      - name
-                      - from
-                      - to
+                    required: [name, from, to]
                     x-kubernetes-validations:
                       - rule: self.from <= self.to
                         message: to cannot be less than from.
@@ -518,8 +500,7 @@ spec:
                 serviceTemplate:
                   description: Gives each server a Service that is named like its pod. The annotation `holdfast.dev/address` of the pod has the address of that Service. An edit changes the existing Services, and starts no rollout.
                   type: object
-                  required:
-                    - spec
+                  required: [spec]
                   x-kubernetes-validations:
                     - rule: "!has(self.portRange) || self.spec.type == 'LoadBalancer'"
                       message: portRange needs the type LoadBalancer, because Kubernetes chooses node ports.
@@ -554,16 +535,12 @@ spec:
                             maxLength: 16384
                     spec:
                       type: object
-                      required:
-                        - type
-                        - ports
+                      required: [type, ports]
                       description: Spec of the Services. Holdfast sets `selector` and `publishNotReadyAddresses`.
                       properties:
                         type:
                           type: string
-                          enum:
-                            - LoadBalancer
-                            - NodePort
+                          enum: [LoadBalancer, NodePort]
                           description: With `NodePort`, the address is that of the pod's node.
                         ports:
                           minItems: 1
@@ -575,9 +552,7 @@ spec:
                           description: The ports of each Service.
                           items:
                             type: object
-                            required:
-                              - name
-                              - port
+                            required: [name, port]
                             properties:
                               name:
                                 type: string
@@ -597,10 +572,7 @@ spec:
                               protocol:
                                 description: Defaults to TCP.
                                 type: string
-                                enum:
-                                  - TCP
-                                  - UDP
-                                  - SCTP
+                                enum: [TCP, UDP, SCTP]
                               targetPort:
                                 description: Number or name of the pod's port. Defaults to `port` as it is written here.
                                 minimum: 1
@@ -617,31 +589,22 @@ spec:
                         externalTrafficPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - Cluster
-                            - Local
+                          enum: [Cluster, Local]
                         internalTrafficPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - Cluster
-                            - Local
+                          enum: [Cluster, Local]
                         ipFamilies:
                           description: As in a Service.
                           maxItems: 2
                           type: array
                           items:
                             type: string
-                            enum:
-                              - IPv4
-                              - IPv6
+                            enum: [IPv4, IPv6]
                         ipFamilyPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - SingleStack
-                            - PreferDualStack
-                            - RequireDualStack
+                          enum: [SingleStack, PreferDualStack, RequireDualStack]
                         loadBalancerClass:
                           description: As in a Service.
                           type: string
@@ -660,9 +623,7 @@ spec:
                     portRange:
                       description: Lets the Services share one load balancer. Each `port` is replaced by a number from this range that no other server of the namespace has. Equal ports get the same number. A Service keeps its numbers if the range changes.
                       type: object
-                      required:
-                        - from
-                        - to
+                      required: [from, to]
                       x-kubernetes-validations:
                         - rule: self.from <= self.to
                           message: to cannot be less than from.
@@ -690,15 +651,11 @@ spec:
                     whenScaled:
                       description: Whether a GameStatefulSet keeps the Service of an ordinal that is scaled in or reserved. Defaults to `Delete`. A GameDeployment ignores it.
                       type: string
-                      enum:
-                        - Delete
-                        - Retain
+                      enum: [Delete, Retain]
                 players:
                   description: How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and drains take empty servers first and wait for the others, and a fleet offers only empty servers.
                   type: object
-                  required:
-                    - protocol
-                    - port
+                  required: [protocol, port]
                   x-kubernetes-validations:
                     - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
                       message: path and jsonPath need the protocol HTTP.
@@ -716,14 +673,7 @@ spec:
                   properties:
                     protocol:
                       type: string
-                      enum:
-                        - A2S
-                        - Minecraft
-                        - Bedrock
-                        - Quake3
-                        - Teeworlds
-                        - RCON
-                        - HTTP
+                      enum: [A2S, Minecraft, Bedrock, Quake3, Teeworlds, RCON, HTTP]
                       description: The query that the game answers. `Minecraft`, `RCON` and `HTTP` use TCP, and the others UDP.
                     port:
                       description: Name or number of a port that a container of the template declares.
@@ -747,8 +697,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
+                        required: [key]
                         x-kubernetes-validations:
                           - rule: has(self.value) != has(self.valueFrom)
                             message: A header needs either a value or valueFrom.
@@ -767,14 +716,11 @@ spec:
                           valueFrom:
                             description: Reads the value of the header from a Secret.
                             type: object
-                            required:
-                              - secretKeyRef
+                            required: [secretKeyRef]
                             properties:
                               secretKeyRef:
                                 type: object
-                                required:
-                                  - name
-                                  - key
+                                required: [name, key]
                                 description: Secret key that holds the value.
                                 properties:
                                   name:
@@ -807,9 +753,7 @@ spec:
                         caSecret:
                           description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
                           type: object
-                          required:
-                            - name
-                            - key
+                          required: [name, key]
                           properties:
                             name:
                               type: string
@@ -833,9 +777,7 @@ spec:
                     passwordSecretRef:
                       description: "For `RCON`: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried."
                       type: object
-                      required:
-                        - name
-                        - key
+                      required: [name, key]
                       properties:
                         name:
                           type: string
@@ -865,8 +807,7 @@ spec:
                     countdown:
                       description: Warns the players before `maxWaitSeconds` cuts them off, with the event `StopCountdown` and an optional hook.
                       type: object
-                      required:
-                        - secondsBefore
+                      required: [secondsBefore]
                       properties:
                         secondsBefore:
                           minItems: 1
@@ -881,8 +822,7 @@ spec:
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
-                          required:
-                            - templateName
+                          required: [templateName]
                           properties:
                             templateName:
                               type: string
@@ -895,9 +835,7 @@ spec:
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - value
+                                required: [name, value]
                                 properties:
                                   name:
                                     type: string
@@ -917,8 +855,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - configMap
+                    required: [configMap]
                     properties:
                       configMap:
                         type: string
@@ -937,9 +874,7 @@ spec:
                       rollback:
                         description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
                         type: object
-                        required:
-                          - to
-                          - generation
+                        required: [to, generation]
                         properties:
                           to:
                             type: string
@@ -997,11 +932,7 @@ spec:
                     type:
                       description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without the readiness gate and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
                       type: string
-                      enum:
-                        - RollingUpdate
-                        - InplaceUpdate
-                        - HotPatchUpdate
-                        - OnDelete
+                      enum: [RollingUpdate, InplaceUpdate, HotPatchUpdate, OnDelete]
                     partition:
                       description: Number or percentage of `replicas` to keep at the old revision; a percentage is rounded down. Ignored if canary steps are set. Defaults to 0.
                       x-kubernetes-validations:
@@ -1045,16 +976,11 @@ spec:
                         policy:
                           description: Order in which a pod's containers are updated. `DisOrdered` (the default) updates all at once. The other values follow template order, and wait until the previous container runs its new image (`OrderedUpdated`) or is also ready (`OrderedReady`).
                           type: string
-                          enum:
-                            - DisOrdered
-                            - OrderedReady
-                            - OrderedUpdated
+                          enum: [DisOrdered, OrderedReady, OrderedUpdated]
                         fallback:
                           description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod cannot take a change in place, as without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
-                          enum:
-                            - Recreate
-                            - Fail
+                          enum: [Recreate, Fail]
                     canary:
                       description: Rolls out a template change in steps. The initial creation and a rollback to the stable revision skip the steps.
                       type: object
@@ -1116,8 +1042,7 @@ spec:
                               hook:
                                 description: Hook that must succeed before the rollout continues. It runs after the step's pods are updated.
                                 type: object
-                                required:
-                                  - templateName
+                                required: [templateName]
                                 properties:
                                   templateName:
                                     type: string
@@ -1130,9 +1055,7 @@ spec:
                                     type: array
                                     items:
                                       type: object
-                                      required:
-                                        - name
-                                        - value
+                                      required: [name, value]
                                       properties:
                                         name:
                                           type: string
@@ -1158,9 +1081,7 @@ spec:
                               onFailure:
                                 description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision, also if a canary pod crashes.
                                 type: string
-                                enum:
-                                  - pause
-                                  - abort
+                                enum: [pause, abort]
                               ordinals:
                                 description: Ordinals to update, in addition to the canary of the earlier steps. They count toward the `canaryReplicas` or `partition` of later steps. Only for a GameStatefulSet.
                                 minItems: 1
@@ -1174,8 +1095,7 @@ spec:
                         backgroundHook:
                           description: Hook that runs in parallel with the steps until the rollout ends. A polling metric needs a `failureLimit`. The first revision and a rollout that skips its steps run no background hook.
                           type: object
-                          required:
-                            - templateName
+                          required: [templateName]
                           properties:
                             templateName:
                               type: string
@@ -1188,9 +1108,7 @@ spec:
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - value
+                                required: [name, value]
                                 properties:
                                   name:
                                     type: string
@@ -1222,17 +1140,14 @@ spec:
                             onFailure:
                               description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                               type: string
-                              enum:
-                                - pause
-                                - abort
+                              enum: [pause, abort]
                         progressDeadlineAbort:
                           description: Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than `minReadySeconds`. A crash during the steps aborts at once. A rollback is never aborted. Defaults to false.
                           type: boolean
                         rollbackWindow:
                           description: Widens what counts as a rollback, which runs no steps and is never aborted automatically. By default that is a return to the stable revision, or to the one before it.
                           type: object
-                          required:
-                            - revisions
+                          required: [revisions]
                           properties:
                             revisions:
                               type: integer
@@ -1253,8 +1168,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1267,9 +1181,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1303,13 +1215,7 @@ spec:
                       x-kubernetes-list-type: set
                       items:
                         type: string
-                        enum:
-                          - ScaleIn
-                          - Update
-                          - Replacement
-                          - Eviction
-                          - Restart
-                          - WorkloadDeletion
+                        enum: [ScaleIn, Update, Replacement, Eviction, Restart, WorkloadDeletion]
                 preInplaceUpdateStrategy:
                   description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run if no container restarts, or for a hot patch without `players`. Defaults to the hook of `preDeleteUpdateStrategy`. If that is not set, this hook also runs before the controller deletes an outdated pod.
                   type: object
@@ -1317,8 +1223,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1331,9 +1236,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1366,8 +1269,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1380,9 +1282,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1451,9 +1351,7 @@ spec:
                 release:
                   description: Set while a member of a Release has an open rollout.
                   type: object
-                  required:
-                    - name
-                    - gate
+                  required: [name, gate]
                   properties:
                     name:
                       type: string
@@ -1461,11 +1359,7 @@ spec:
                       description: Name of the Release.
                     gate:
                       type: string
-                      enum:
-                        - Waiting
-                        - Admitted
-                        - Updated
-                        - Passed
+                      enum: [Waiting, Admitted, Updated, Passed]
                       description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
                     waitsForPlayers:
                       description: True if all pods that are next to be updated have players, and no update of a pod is under way.
@@ -1539,11 +1433,7 @@ spec:
                 updateStrategy:
                   description: The effective update strategy, with defaults applied and percentages resolved.
                   type: object
-                  required:
-                    - type
-                    - partition
-                    - maxUnavailable
-                    - maxSurge
+                  required: [type, partition, maxUnavailable, maxSurge]
                   properties:
                     type:
                       type: string
@@ -1607,9 +1497,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -1618,10 +1506,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.
@@ -1647,10 +1532,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - reason
-                      - conditions
-                      - summary
+                    required: [reason, conditions, summary]
                     properties:
                       reason:
                         type: string
@@ -1706,8 +1588,7 @@ spec:
                 commands:
                   description: The commands that apply now. Absent if none does.
                   type: object
-                  required:
-                    - verbs
+                  required: [verbs]
                   properties:
                     verbs:
                       maxItems: 16
@@ -1736,8 +1617,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - revision
+                    required: [revision]
                     properties:
                       revision:
                         type: string
@@ -1756,19 +1636,11 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - reason
+                    required: [reason]
                     properties:
                       reason:
                         type: string
-                        enum:
-                          - PausedByUser
-                          - PausedByCanaryPauseStep
-                          - PausedByStepBasedHook
-                          - PausedByPrewarm
-                          - PausedByLostRun
-                          - PausedByRelease
-                          - PausedForWorlds
+                        enum: [PausedByUser, PausedByCanaryPauseStep, PausedByStepBasedHook, PausedByPrewarm, PausedByLostRun, PausedByRelease, PausedForWorlds]
                         description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`), a Release (`PausedByRelease`) or an automatic abort that would send a world back (`PausedForWorlds`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
@@ -1815,10 +1687,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - step
-                          - event
-                          - time
+                        required: [step, event, time]
                         properties:
                           step:
                             type: integer
@@ -1849,9 +1718,7 @@ spec:
                 config:
                   description: The contents of the ConfigMaps that belong to the revision.
                   type: object
-                  required:
-                    - specHash
-                    - contents
+                  required: [specHash, contents]
                   properties:
                     specHash:
                       type: string
@@ -1863,8 +1730,7 @@ spec:
                       description: One entry for each of `spec.config`.
                       items:
                         type: object
-                        required:
-                          - configMap
+                        required: [configMap]
                         properties:
                           configMap:
                             type: string
@@ -1900,8 +1766,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - configMap
+                        required: [configMap]
                         properties:
                           configMap:
                             type: string
@@ -1941,18 +1806,11 @@ spec:
                 prewarm:
                   description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
                   type: object
-                  required:
-                    - phase
-                    - desired
-                    - succeeded
-                    - failed
+                  required: [phase, desired, succeeded, failed]
                   properties:
                     phase:
                       type: string
-                      enum:
-                        - Pulling
-                        - Succeeded
-                        - Failed
+                      enum: [Pulling, Succeeded, Failed]
                       description: State of the pulls.
                     desired:
                       type: integer
@@ -2032,8 +1890,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -2047,15 +1904,7 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
@@ -2065,8 +1914,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -2080,15 +1928,7 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
@@ -2098,8 +1938,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -2113,24 +1952,14 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
                 fleet:
                   description: The free and claimed pods of a fleet. The other numbers of the status leave out claimed pods.
                   type: object
-                  required:
-                    - free
-                    - claimed
+                  required: [free, claimed]
                   properties:
                     free:
                       type: integer
@@ -2162,10 +1991,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - name
-                          - free
-                          - claimed
+                        required: [name, free, claimed]
                         properties:
                           name:
                             type: string

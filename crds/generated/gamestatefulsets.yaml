@@ -81,8 +81,7 @@ spec:
         openAPIV3Schema:
           description: GameStatefulSet manages pods that have stable names and storage, with in-place updates, canary steps and lifecycle hooks.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -93,10 +92,7 @@ spec:
             spec:
               description: Specification of the GameStatefulSet.
               type: object
-              required:
-                - selector
-                - template
-                - serviceName
+              required: [selector, template, serviceName]
               x-kubernetes-validations:
                 - rule: "!has(self.selector.matchLabels) || size(self.selector.matchLabels) == 0 || (has(self.template.metadata) && has(self.template.metadata.labels) && self.selector.matchLabels.all(key, key in self.template.metadata.labels && self.template.metadata.labels[key] == self.selector.matchLabels[key]))"
                   message: The labels of the template must contain every label of selector.matchLabels with the same value.
@@ -162,9 +158,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -182,11 +176,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -201,8 +191,7 @@ spec:
                                   reason: FieldValueInvalid
                 template:
                   type: object
-                  required:
-                    - spec
+                  required: [spec]
                   description: The pod template. It accepts every pod field that the cluster supports. Changing it starts a rollout.
                   properties:
                     metadata:
@@ -234,8 +223,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     spec:
                       type: object
-                      required:
-                        - containers
+                      required: [containers]
                       description: A standard PodSpec. Fields that are not listed here are preserved.
                       properties:
                         containers:
@@ -248,9 +236,7 @@ spec:
                           description: Containers of the pod; at least one is required. All standard container fields are accepted.
                           items:
                             type: object
-                            required:
-                              - name
-                              - image
+                            required: [name, image]
                             properties:
                               name:
                                 type: string
@@ -281,10 +267,7 @@ spec:
                       reason: FieldValueInvalid
                   items:
                     type: object
-                    required:
-                      - name
-                      - from
-                      - to
+                    required: [name, from, to]
                     x-kubernetes-validations:
                       - rule: self.from <= self.to
                         message: to cannot be less than from.
@@ -330,8 +313,7 @@ spec:
                 serviceTemplate:
                   description: Gives each server a Service that is named like its pod. The annotation `holdfast.dev/address` of the pod has the address of that Service. An edit changes the existing Services, and starts no rollout.
                   type: object
-                  required:
-                    - spec
+                  required: [spec]
                   x-kubernetes-validations:
                     - rule: "!has(self.portRange) || self.spec.type == 'LoadBalancer'"
                       message: portRange needs the type LoadBalancer, because Kubernetes chooses node ports.
@@ -366,16 +348,12 @@ spec:
                             maxLength: 16384
                     spec:
                       type: object
-                      required:
-                        - type
-                        - ports
+                      required: [type, ports]
                       description: Spec of the Services. Holdfast sets `selector` and `publishNotReadyAddresses`.
                       properties:
                         type:
                           type: string
-                          enum:
-                            - LoadBalancer
-                            - NodePort
+                          enum: [LoadBalancer, NodePort]
                           description: With `NodePort`, the address is that of the pod's node.
                         ports:
                           minItems: 1
@@ -387,9 +365,7 @@ spec:
                           description: The ports of each Service.
                           items:
                             type: object
-                            required:
-                              - name
-                              - port
+                            required: [name, port]
                             properties:
                               name:
                                 type: string
@@ -409,10 +385,7 @@ spec:
                               protocol:
                                 description: Defaults to TCP.
                                 type: string
-                                enum:
-                                  - TCP
-                                  - UDP
-                                  - SCTP
+                                enum: [TCP, UDP, SCTP]
                               targetPort:
                                 description: Number or name of the pod's port. Defaults to `port` as it is written here.
                                 minimum: 1
@@ -429,31 +402,22 @@ spec:
                         externalTrafficPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - Cluster
-                            - Local
+                          enum: [Cluster, Local]
                         internalTrafficPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - Cluster
-                            - Local
+                          enum: [Cluster, Local]
                         ipFamilies:
                           description: As in a Service.
                           maxItems: 2
                           type: array
                           items:
                             type: string
-                            enum:
-                              - IPv4
-                              - IPv6
+                            enum: [IPv4, IPv6]
                         ipFamilyPolicy:
                           description: As in a Service.
                           type: string
-                          enum:
-                            - SingleStack
-                            - PreferDualStack
-                            - RequireDualStack
+                          enum: [SingleStack, PreferDualStack, RequireDualStack]
                         loadBalancerClass:
                           description: As in a Service.
                           type: string
@@ -472,9 +436,7 @@ spec:
                     portRange:
                       description: Lets the Services share one load balancer. Each `port` is replaced by a number from this range that no other server of the namespace has. Equal ports get the same number. A Service keeps its numbers if the range changes.
                       type: object
-                      required:
-                        - from
-                        - to
+                      required: [from, to]
                       x-kubernetes-validations:
                         - rule: self.from <= self.to
                           message: to cannot be less than from.
@@ -502,15 +464,11 @@ spec:
                     whenScaled:
                       description: Whether a GameStatefulSet keeps the Service of an ordinal that is scaled in or reserved. Defaults to `Delete`. A GameDeployment ignores it.
                       type: string
-                      enum:
-                        - Delete
-                        - Retain
+                      enum: [Delete, Retain]
                 players:
                   description: How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and drains take empty servers first and wait for the others, and a fleet offers only empty servers.
                   type: object
-                  required:
-                    - protocol
-                    - port
+                  required: [protocol, port]
                   x-kubernetes-validations:
                     - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
                       message: path and jsonPath need the protocol HTTP.
@@ -528,14 +486,7 @@ spec:
                   properties:
                     protocol:
                       type: string
-                      enum:
-                        - A2S
-                        - Minecraft
-                        - Bedrock
-                        - Quake3
-                        - Teeworlds
-                        - RCON
-                        - HTTP
+                      enum: [A2S, Minecraft, Bedrock, Quake3, Teeworlds, RCON, HTTP]
                       description: The query that the game answers. `Minecraft`, `RCON` and `HTTP` use TCP, and the others UDP.
                     port:
                       description: Name or number of a port that a container of the template declares.
@@ -559,8 +510,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
+                        required: [key]
                         x-kubernetes-validations:
                           - rule: has(self.value) != has(self.valueFrom)
                             message: A header needs either a value or valueFrom.
@@ -579,14 +529,11 @@ spec:
                           valueFrom:
                             description: Reads the value of the header from a Secret.
                             type: object
-                            required:
-                              - secretKeyRef
+                            required: [secretKeyRef]
                             properties:
                               secretKeyRef:
                                 type: object
-                                required:
-                                  - name
-                                  - key
+                                required: [name, key]
                                 description: Secret key that holds the value.
                                 properties:
                                   name:
@@ -619,9 +566,7 @@ spec:
                         caSecret:
                           description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
                           type: object
-                          required:
-                            - name
-                            - key
+                          required: [name, key]
                           properties:
                             name:
                               type: string
@@ -645,9 +590,7 @@ spec:
                     passwordSecretRef:
                       description: "For `RCON`: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried."
                       type: object
-                      required:
-                        - name
-                        - key
+                      required: [name, key]
                       properties:
                         name:
                           type: string
@@ -677,8 +620,7 @@ spec:
                     countdown:
                       description: Warns the players before `maxWaitSeconds` cuts them off, with the event `StopCountdown` and an optional hook.
                       type: object
-                      required:
-                        - secondsBefore
+                      required: [secondsBefore]
                       properties:
                         secondsBefore:
                           minItems: 1
@@ -693,8 +635,7 @@ spec:
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
-                          required:
-                            - templateName
+                          required: [templateName]
                           properties:
                             templateName:
                               type: string
@@ -707,9 +648,7 @@ spec:
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - value
+                                required: [name, value]
                                 properties:
                                   name:
                                     type: string
@@ -729,8 +668,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - configMap
+                    required: [configMap]
                     properties:
                       configMap:
                         type: string
@@ -749,9 +687,7 @@ spec:
                       rollback:
                         description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
                         type: object
-                        required:
-                          - to
-                          - generation
+                        required: [to, generation]
                         properties:
                           to:
                             type: string
@@ -783,14 +719,11 @@ spec:
                       reason: FieldValueInvalid
                   items:
                     type: object
-                    required:
-                      - metadata
-                      - spec
+                    required: [metadata, spec]
                     properties:
                       metadata:
                         type: object
-                        required:
-                          - name
+                        required: [name]
                         description: Metadata of the claims.
                         properties:
                           name:
@@ -837,9 +770,7 @@ spec:
                 podManagementPolicy:
                   description: "`OrderedReady` (the default) handles one pod at a time: it creates from the lowest ordinal up, and updates and deletes from the highest down. `Parallel` creates and deletes pods concurrently, and updates as many as `maxUnavailable` and `maxSurge` allow. A change takes effect immediately."
                   type: string
-                  enum:
-                    - OrderedReady
-                    - Parallel
+                  enum: [OrderedReady, Parallel]
                 scaleStrategy:
                   description: Controls the initial creation of pods. Applies only with the `Parallel` policy.
                   type: object
@@ -865,11 +796,7 @@ spec:
                     type:
                       description: How pods are updated; defaults to `RollingUpdate`, which deletes and recreates them. `InplaceUpdate` changes container images without recreating the pod, and `HotPatchUpdate` does so without the readiness gate and, with the pod annotation `holdfast.dev/hot-patch`, without a restart. `OnDelete` updates a pod only after you delete it.
                       type: string
-                      enum:
-                        - RollingUpdate
-                        - OnDelete
-                        - InplaceUpdate
-                        - HotPatchUpdate
+                      enum: [RollingUpdate, OnDelete, InplaceUpdate, HotPatchUpdate]
                     rollingUpdate:
                       description: The partition and the availability limits. Despite its name, it applies to every update type.
                       type: object
@@ -926,16 +853,11 @@ spec:
                         policy:
                           description: Order in which a pod's containers are updated. `DisOrdered` (the default) updates all at once. The other values follow template order, and wait until the previous container runs its new image (`OrderedUpdated`) or is also ready (`OrderedReady`).
                           type: string
-                          enum:
-                            - DisOrdered
-                            - OrderedReady
-                            - OrderedUpdated
+                          enum: [DisOrdered, OrderedReady, OrderedUpdated]
                         fallback:
                           description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod cannot take a change in place, as without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
-                          enum:
-                            - Recreate
-                            - Fail
+                          enum: [Recreate, Fail]
                     canary:
                       description: Rolls out a template change in steps. The initial creation and a rollback to the stable revision skip the steps.
                       type: object
@@ -997,8 +919,7 @@ spec:
                               hook:
                                 description: Hook that must succeed before the rollout continues. It runs after the step's pods are updated.
                                 type: object
-                                required:
-                                  - templateName
+                                required: [templateName]
                                 properties:
                                   templateName:
                                     type: string
@@ -1011,9 +932,7 @@ spec:
                                     type: array
                                     items:
                                       type: object
-                                      required:
-                                        - name
-                                        - value
+                                      required: [name, value]
                                       properties:
                                         name:
                                           type: string
@@ -1039,9 +958,7 @@ spec:
                               onFailure:
                                 description: Action if the step's hook fails; requires `hook`. `pause` (the default) waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision, also if a canary pod crashes.
                                 type: string
-                                enum:
-                                  - pause
-                                  - abort
+                                enum: [pause, abort]
                               ordinals:
                                 description: Ordinals to update, in addition to the canary of the earlier steps. They count toward the `canaryReplicas` or `partition` of later steps. Only for a GameStatefulSet.
                                 minItems: 1
@@ -1055,8 +972,7 @@ spec:
                         backgroundHook:
                           description: Hook that runs in parallel with the steps until the rollout ends. A polling metric needs a `failureLimit`. The first revision and a rollout that skips its steps run no background hook.
                           type: object
-                          required:
-                            - templateName
+                          required: [templateName]
                           properties:
                             templateName:
                               type: string
@@ -1069,9 +985,7 @@ spec:
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - value
+                                required: [name, value]
                                 properties:
                                   name:
                                     type: string
@@ -1103,17 +1017,14 @@ spec:
                             onFailure:
                               description: Action if the hook fails. `pause` (the default) stops pod updates and waits for a `retry`, `skip` or `abort` command. `abort` returns all pods to the stable revision.
                               type: string
-                              enum:
-                                - pause
-                                - abort
+                              enum: [pause, abort]
                         progressDeadlineAbort:
                           description: Aborts a rollout that exceeds `progressDeadlineSeconds`, which then defaults to 600 more than `minReadySeconds`. A crash during the steps aborts at once. A rollback is never aborted. Defaults to false.
                           type: boolean
                         rollbackWindow:
                           description: Widens what counts as a rollback, which runs no steps and is never aborted automatically. By default that is a return to the stable revision, or to the one before it.
                           type: object
-                          required:
-                            - revisions
+                          required: [revisions]
                           properties:
                             revisions:
                               type: integer
@@ -1134,8 +1045,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1148,9 +1058,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1184,13 +1092,7 @@ spec:
                       x-kubernetes-list-type: set
                       items:
                         type: string
-                        enum:
-                          - ScaleIn
-                          - Update
-                          - Replacement
-                          - Eviction
-                          - Restart
-                          - WorkloadDeletion
+                        enum: [ScaleIn, Update, Replacement, Eviction, Restart, WorkloadDeletion]
                 preInplaceUpdateStrategy:
                   description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run if no container restarts, or for a hot patch without `players`. Defaults to the hook of `preDeleteUpdateStrategy`. If that is not set, this hook also runs before the controller deletes an outdated pod.
                   type: object
@@ -1198,8 +1100,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1212,9 +1113,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1247,8 +1146,7 @@ spec:
                     hook:
                       description: The hook to run for each pod. It receives the built-in arguments `PodName`, `PodNamespace`, `PodIP`, `HostIP`, `PodContainer[i]`, `Cause` and `Replicas`, and for in-place updates `ModifiedContainer[i]`.
                       type: object
-                      required:
-                        - templateName
+                      required: [templateName]
                       properties:
                         templateName:
                           type: string
@@ -1261,9 +1159,7 @@ spec:
                           type: array
                           items:
                             type: object
-                            required:
-                              - name
-                              - value
+                            required: [name, value]
                             properties:
                               name:
                                 type: string
@@ -1335,9 +1231,7 @@ spec:
                 release:
                   description: Set while a member of a Release has an open rollout.
                   type: object
-                  required:
-                    - name
-                    - gate
+                  required: [name, gate]
                   properties:
                     name:
                       type: string
@@ -1345,11 +1239,7 @@ spec:
                       description: Name of the Release.
                     gate:
                       type: string
-                      enum:
-                        - Waiting
-                        - Admitted
-                        - Updated
-                        - Passed
+                      enum: [Waiting, Admitted, Updated, Passed]
                       description: The rollout is `Waiting` for admission, `Admitted`, `Updated` and waiting for confirmation, or has `Passed` both waits.
                     waitsForPlayers:
                       description: True if all pods that are next to be updated have players, and no update of a pod is under way.
@@ -1423,11 +1313,7 @@ spec:
                 updateStrategy:
                   description: The effective update strategy, with defaults applied and percentages resolved.
                   type: object
-                  required:
-                    - type
-                    - partition
-                    - maxUnavailable
-                    - maxSurge
+                  required: [type, partition, maxUnavailable, maxSurge]
                   properties:
                     type:
                       type: string
@@ -1491,9 +1377,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -1502,10 +1386,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.
@@ -1531,10 +1412,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - reason
-                      - conditions
-                      - summary
+                    required: [reason, conditions, summary]
                     properties:
                       reason:
                         type: string
@@ -1590,8 +1468,7 @@ spec:
                 commands:
                   description: The commands that apply now. Absent if none does.
                   type: object
-                  required:
-                    - verbs
+                  required: [verbs]
                   properties:
                     verbs:
                       maxItems: 16
@@ -1620,8 +1497,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - revision
+                    required: [revision]
                     properties:
                       revision:
                         type: string
@@ -1640,19 +1516,11 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - reason
+                    required: [reason]
                     properties:
                       reason:
                         type: string
-                        enum:
-                          - PausedByUser
-                          - PausedByCanaryPauseStep
-                          - PausedByStepBasedHook
-                          - PausedByPrewarm
-                          - PausedByLostRun
-                          - PausedByRelease
-                          - PausedForWorlds
+                        enum: [PausedByUser, PausedByCanaryPauseStep, PausedByStepBasedHook, PausedByPrewarm, PausedByLostRun, PausedByRelease, PausedForWorlds]
                         description: "Cause of the pause: a user (`PausedByUser`), a pause step (`PausedByCanaryPauseStep`), a failed step or background hook or a crashed canary pod (`PausedByStepBasedHook`), a terminated rollout workflow (`PausedByLostRun`), a Release (`PausedByRelease`) or an automatic abort that would send a world back (`PausedForWorlds`). `PausedByPrewarm` appears only in the `Paused` condition."
                       startTime:
                         description: Time at which the pause started.
@@ -1699,10 +1567,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - step
-                          - event
-                          - time
+                        required: [step, event, time]
                         properties:
                           step:
                             type: integer
@@ -1733,9 +1598,7 @@ spec:
                 config:
                   description: The contents of the ConfigMaps that belong to the revision.
                   type: object
-                  required:
-                    - specHash
-                    - contents
+                  required: [specHash, contents]
                   properties:
                     specHash:
                       type: string
@@ -1747,8 +1610,7 @@ spec:
                       description: One entry for each of `spec.config`.
                       items:
                         type: object
-                        required:
-                          - configMap
+                        required: [configMap]
                         properties:
                           configMap:
                             type: string
@@ -1784,8 +1646,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - configMap
+                        required: [configMap]
                         properties:
                           configMap:
                             type: string
@@ -1825,18 +1686,11 @@ spec:
                 prewarm:
                   description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
                   type: object
-                  required:
-                    - phase
-                    - desired
-                    - succeeded
-                    - failed
+                  required: [phase, desired, succeeded, failed]
                   properties:
                     phase:
                       type: string
-                      enum:
-                        - Pulling
-                        - Succeeded
-                        - Failed
+                      enum: [Pulling, Succeeded, Failed]
                       description: State of the pulls.
                     desired:
                       type: integer
@@ -1916,8 +1770,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -1931,15 +1784,7 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
@@ -1949,8 +1794,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -1964,15 +1808,7 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
@@ -1982,8 +1818,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - podName
+                    required: [podName]
                     properties:
                       podName:
                         type: string
@@ -1997,15 +1832,7 @@ spec:
                       phase:
                         description: Phase of the pod's HookRun. Pending if the run has not started.
                         type: string
-                        enum:
-                          - Pending
-                          - Running
-                          - Successful
-                          - Failed
-                          - Error
-                          - Inconclusive
-                          - Terminated
-                          - Skipped
+                        enum: [Pending, Running, Successful, Failed, Error, Inconclusive, Terminated, Skipped]
                       waitsForPlayers:
                         description: True if the HookRun is the wait for players, and not a hook of the spec.
                         type: boolean
@@ -2021,11 +1848,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - pod
-                      - name
-                      - port
-                      - insteadOf
+                    required: [pod, name, port, insteadOf]
                     properties:
                       pod:
                         type: string
@@ -2055,8 +1878,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - ordinal
+                    required: [ordinal]
                     properties:
                       ordinal:
                         type: integer
@@ -2077,9 +1899,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - ordinal
-                      - revision
+                    required: [ordinal, revision]
                     properties:
                       ordinal:
                         type: integer

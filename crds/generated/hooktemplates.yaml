@@ -25,8 +25,7 @@ spec:
         openAPIV3Schema:
           description: HookTemplate defines checks that must succeed before a canary step, pod deletion or in-place update proceeds.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -37,8 +36,7 @@ spec:
             spec:
               description: Specification of the HookTemplate.
               type: object
-              required:
-                - metrics
+              required: [metrics]
               properties:
                 args:
                   description: Arguments that the metric providers can reference. Built-in pod arguments, such as `PodName` and `PodIP`, need not be declared.
@@ -46,8 +44,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - name
+                    required: [name]
                     properties:
                       name:
                         type: string
@@ -68,9 +65,7 @@ spec:
                   description: The checks to run, from 1 to 64. The run succeeds if all of them succeed, and ends as soon as one is Failed, Error or Inconclusive.
                   items:
                     type: object
-                    required:
-                      - name
-                      - provider
+                    required: [name, provider]
                     x-kubernetes-validations:
                       - rule: '!has(self.count) || self.count <= 1 || (has(self.interval) && self.interval != "")'
                         message: A metric with a count above 1 needs an interval.
@@ -123,9 +118,7 @@ spec:
                       exhaustedResult:
                         description: Phase of the metric if it reaches `count` before its success limit. Defaults to `Inconclusive`, which keeps the pod. `Successful` allows the pod's deletion or update, as the BCS operators do; errors then count towards `count` and have no default limit. Needs a `count` above 1 and a success limit.
                         type: string
-                        enum:
-                          - Inconclusive
-                          - Successful
+                        enum: [Inconclusive, Successful]
                       successfulLimit:
                         description: Number of Successful measurements that ends the metric as Successful. Must not exceed a non-zero `count`. Disabled if 0 or unset.
                         type: integer
@@ -167,9 +160,7 @@ spec:
                       dialect:
                         description: "`BCS` evaluates the metric as the BCS operators do: integer division truncates, strings are measured in bytes, and conditions see an empty JSONPath selection or Prometheus vector. Defaults to the controller's `--hook-dialect`, which defaults to `Holdfast`."
                         type: string
-                        enum:
-                          - Holdfast
-                          - BCS
+                        enum: [Holdfast, BCS]
                       provider:
                         type: object
                         x-kubernetes-validations:
@@ -181,8 +172,7 @@ spec:
                           web:
                             description: Sends one HTTP request per measurement. `result` is a string, or a list for conditions that use it as one. The response may be at most 1 MiB.
                             type: object
-                            required:
-                              - url
+                            required: [url]
                             x-kubernetes-validations:
                               - rule: "(has(self.oauth2) ? 1 : 0) + (has(self.sigv4) ? 1 : 0) <= 1"
                                 message: Set at most one of oauth2 and sigv4.
@@ -204,21 +194,14 @@ spec:
                               method:
                                 description: HTTP method; defaults to `GET`. A request may be sent more than once, so the endpoint should be idempotent.
                                 type: string
-                                enum:
-                                  - GET
-                                  - HEAD
-                                  - POST
-                                  - PUT
-                                  - PATCH
-                                  - DELETE
+                                enum: [GET, HEAD, POST, PUT, PATCH, DELETE]
                               headers:
                                 description: Request headers. Each needs exactly one of `value` and `valueFrom`.
                                 maxItems: 64
                                 type: array
                                 items:
                                   type: object
-                                  required:
-                                    - key
+                                  required: [key]
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.valueFrom)
                                       message: A header needs either a value or valueFrom.
@@ -236,14 +219,11 @@ spec:
                                     valueFrom:
                                       description: Reads the value of the header from a Secret.
                                       type: object
-                                      required:
-                                        - secretKeyRef
+                                      required: [secretKeyRef]
                                       properties:
                                         secretKeyRef:
                                           type: object
-                                          required:
-                                            - name
-                                            - key
+                                          required: [name, key]
                                           description: Secret key that holds the value.
                                           properties:
                                             name:
@@ -295,9 +275,7 @@ spec:
                                   caSecret:
                                     description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     properties:
                                       name:
                                         type: string
@@ -315,10 +293,7 @@ spec:
                               oauth2:
                                 description: Sends a bearer token from OAuth 2.0's client credentials grant.
                                 type: object
-                                required:
-                                  - tokenUrl
-                                  - clientId
-                                  - clientSecret
+                                required: [tokenUrl, clientId, clientSecret]
                                 properties:
                                   tokenUrl:
                                     type: string
@@ -327,9 +302,7 @@ spec:
                                     description: URL of the token endpoint, without arguments. The provider's `tls` applies to it too.
                                   clientId:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the client ID.
                                     properties:
                                       name:
@@ -344,9 +317,7 @@ spec:
                                         description: Key in the Secret's data.
                                   clientSecret:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the client secret.
                                     properties:
                                       name:
@@ -376,16 +347,11 @@ spec:
                                   clientAuthentication:
                                     description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
                                     type: string
-                                    enum:
-                                      - Post
-                                      - Basic
+                                    enum: [Post, Basic]
                               sigv4:
                                 description: Signs the request with AWS Signature Version 4.
                                 type: object
-                                required:
-                                  - region
-                                  - accessKeyId
-                                  - secretAccessKey
+                                required: [region, accessKeyId, secretAccessKey]
                                 properties:
                                   region:
                                     type: string
@@ -399,9 +365,7 @@ spec:
                                     pattern: ^[a-z0-9-]+$
                                   accessKeyId:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the access key ID.
                                     properties:
                                       name:
@@ -416,9 +380,7 @@ spec:
                                         description: Key in the Secret's data.
                                   secretAccessKey:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the secret access key.
                                     properties:
                                       name:
@@ -434,9 +396,7 @@ spec:
                                   sessionToken:
                                     description: Secret key that holds the token of temporary credentials.
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     properties:
                                       name:
                                         type: string
@@ -470,8 +430,7 @@ spec:
                                 type: array
                                 items:
                                   type: object
-                                  required:
-                                    - key
+                                  required: [key]
                                   x-kubernetes-validations:
                                     - rule: has(self.value) != has(self.valueFrom)
                                       message: A header needs either a value or valueFrom.
@@ -489,14 +448,11 @@ spec:
                                     valueFrom:
                                       description: Reads the value of the header from a Secret.
                                       type: object
-                                      required:
-                                        - secretKeyRef
+                                      required: [secretKeyRef]
                                       properties:
                                         secretKeyRef:
                                           type: object
-                                          required:
-                                            - name
-                                            - key
+                                          required: [name, key]
                                           description: Secret key that holds the value.
                                           properties:
                                             name:
@@ -518,9 +474,7 @@ spec:
                               bearerTokenSecret:
                                 description: Secret key that holds a bearer token.
                                 type: object
-                                required:
-                                  - name
-                                  - key
+                                required: [name, key]
                                 properties:
                                   name:
                                     type: string
@@ -535,15 +489,11 @@ spec:
                               basicAuth:
                                 description: Credentials for HTTP basic authentication.
                                 type: object
-                                required:
-                                  - username
-                                  - password
+                                required: [username, password]
                                 properties:
                                   username:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the user name.
                                     properties:
                                       name:
@@ -558,9 +508,7 @@ spec:
                                         description: Key in the Secret's data.
                                   password:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the password.
                                     properties:
                                       name:
@@ -576,10 +524,7 @@ spec:
                               oauth2:
                                 description: Sends a bearer token from OAuth 2.0's client credentials grant.
                                 type: object
-                                required:
-                                  - tokenUrl
-                                  - clientId
-                                  - clientSecret
+                                required: [tokenUrl, clientId, clientSecret]
                                 properties:
                                   tokenUrl:
                                     type: string
@@ -588,9 +533,7 @@ spec:
                                     description: URL of the token endpoint, without arguments. The provider's `tls` applies to it too.
                                   clientId:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the client ID.
                                     properties:
                                       name:
@@ -605,9 +548,7 @@ spec:
                                         description: Key in the Secret's data.
                                   clientSecret:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the client secret.
                                     properties:
                                       name:
@@ -637,16 +578,11 @@ spec:
                                   clientAuthentication:
                                     description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
                                     type: string
-                                    enum:
-                                      - Post
-                                      - Basic
+                                    enum: [Post, Basic]
                               sigv4:
                                 description: Signs the request with AWS Signature Version 4.
                                 type: object
-                                required:
-                                  - region
-                                  - accessKeyId
-                                  - secretAccessKey
+                                required: [region, accessKeyId, secretAccessKey]
                                 properties:
                                   region:
                                     type: string
@@ -660,9 +596,7 @@ spec:
                                     pattern: ^[a-z0-9-]+$
                                   accessKeyId:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the access key ID.
                                     properties:
                                       name:
@@ -677,9 +611,7 @@ spec:
                                         description: Key in the Secret's data.
                                   secretAccessKey:
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     description: Secret key that holds the secret access key.
                                     properties:
                                       name:
@@ -695,9 +627,7 @@ spec:
                                   sessionToken:
                                     description: Secret key that holds the token of temporary credentials.
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     properties:
                                       name:
                                         type: string
@@ -720,9 +650,7 @@ spec:
                                   caSecret:
                                     description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
                                     type: object
-                                    required:
-                                      - name
-                                      - key
+                                    required: [name, key]
                                     properties:
                                       name:
                                         type: string
@@ -740,24 +668,15 @@ spec:
                               emptyResult:
                                 description: Phase of the measurement if the query returns no series; defaults to `Inconclusive`. `Evaluate`, the default in the BCS dialect, instead evaluates the conditions with `result` set to `[]`.
                                 type: string
-                                enum:
-                                  - Inconclusive
-                                  - Successful
-                                  - Failed
-                                  - Error
-                                  - Evaluate
+                                enum: [Inconclusive, Successful, Failed, Error, Evaluate]
                           kubernetes:
                             description: Reads or patches the pod named by the `PodName` argument, in the HookRun's namespace. The `Group`, `Version` and `Kind` arguments select another kind, if `--hook-kinds` allows it. The metric's conditions are ignored.
                             type: object
-                            required:
-                              - function
-                              - fields
+                            required: [function, fields]
                             properties:
                               function:
                                 type: string
-                                enum:
-                                  - get
-                                  - patch
+                                enum: [get, patch]
                                 description: "`get` compares `fields` with the object: Successful if all are equal, Failed if one differs, and Error if a field or the object is missing. `patch` writes `fields` to the object."
                               fields:
                                 maxItems: 64
@@ -765,9 +684,7 @@ spec:
                                 description: Fields to compare or write. At least one is required.
                                 items:
                                   type: object
-                                  required:
-                                    - path
-                                    - value
+                                  required: [path, value]
                                   properties:
                                     path:
                                       type: string
@@ -780,8 +697,7 @@ spec:
                           job:
                             description: Runs one Job per measurement, which is Successful if the Job completes and Failed if it fails. The metric's conditions are ignored.
                             type: object
-                            required:
-                              - spec
+                            required: [spec]
                             properties:
                               metadata:
                                 description: Metadata of the Job.
@@ -811,14 +727,12 @@ spec:
                                       maxLength: 65536
                               spec:
                                 type: object
-                                required:
-                                  - template
+                                required: [template]
                                 description: A standard JobSpec. `ttlSecondsAfterFinished` is not allowed here; set it on the HookTemplate instead.
                                 properties:
                                   template:
                                     type: object
-                                    required:
-                                      - spec
+                                    required: [spec]
                                     description: Pod template of the Job. A container's `command`, `args` and `env` values and a volume's `claimName` may contain `{{ args.NAME }}`, and no other field may. `restartPolicy` defaults to `Never`.
                                     properties:
                                       metadata:
@@ -850,8 +764,7 @@ spec:
                                         x-kubernetes-preserve-unknown-fields: true
                                       spec:
                                         type: object
-                                        required:
-                                          - containers
+                                        required: [containers]
                                         description: A standard PodSpec. Fields that are not listed here are preserved.
                                         properties:
                                           containers:
@@ -864,9 +777,7 @@ spec:
                                             description: Containers of the pod; at least one is required. All standard container fields are accepted.
                                             items:
                                               type: object
-                                              required:
-                                                - name
-                                                - image
+                                              required: [name, image]
                                               properties:
                                                 name:
                                                   type: string
@@ -910,18 +821,12 @@ spec:
                           rcon:
                             description: Sends a command to the remote console of the pod named by the `PodName` argument, in the HookRun's namespace. `result` is the trimmed output.
                             type: object
-                            required:
-                              - port
-                              - passwordSecretRef
-                              - command
+                            required: [port, passwordSecretRef, command]
                             properties:
                               protocol:
                                 description: Defaults to `Source`, which Minecraft speaks too. `Teeworlds` is the console on `ec_port`.
                                 type: string
-                                enum:
-                                  - Source
-                                  - Quake3
-                                  - Teeworlds
+                                enum: [Source, Quake3, Teeworlds]
                               port:
                                 description: Name or number of a port that a container of the pod declares.
                                 minimum: 1
@@ -931,9 +836,7 @@ spec:
                                 x-kubernetes-int-or-string: true
                               passwordSecretRef:
                                 type: object
-                                required:
-                                  - name
-                                  - key
+                                required: [name, key]
                                 description: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried.
                                 properties:
                                   name:
@@ -960,9 +863,7 @@ spec:
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded."
                   type: string
-                  enum:
-                    - Parallel
-                    - Ordered
+                  enum: [Parallel, Ordered]
                 activeDeadlineSeconds:
                   description: Seconds from its start after which an unfinished HookRun ends with phase Error. By default there is no deadline.
                   type: integer

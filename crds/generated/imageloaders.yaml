@@ -43,8 +43,7 @@ spec:
         openAPIV3Schema:
           description: ImageLoader pulls images on a set of nodes ahead of a release, once for each version of its spec.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -55,8 +54,7 @@ spec:
             spec:
               description: Specification of the ImageLoader.
               type: object
-              required:
-                - images
+              required: [images]
               properties:
                 images:
                   minItems: 1
@@ -86,10 +84,7 @@ spec:
                 imagePullPolicy:
                   description: As in a container. Defaults to `Always`.
                   type: string
-                  enum:
-                    - Always
-                    - IfNotPresent
-                    - Never
+                  enum: [Always, IfNotPresent, Never]
                 podSelector:
                   description: Selects the nodes of the matching pods in this namespace. If there are none, `nodeSelector` applies if set.
                   type: object
@@ -116,9 +111,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -136,11 +129,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -297,10 +286,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - node
-                      - attempt
-                      - startTime
+                    required: [node, attempt, startTime]
                     properties:
                       node:
                         type: string
@@ -347,9 +333,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -358,10 +342,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.

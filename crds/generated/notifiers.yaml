@@ -43,8 +43,7 @@ spec:
         openAPIV3Schema:
           description: Notifier sends a Slack, Discord or CloudEvents message when a rollout, a Release or a VM in its namespace pauses, fails, is aborted or completes.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -59,16 +58,11 @@ spec:
             spec:
               description: Specification of the Notifier.
               type: object
-              required:
-                - format
-                - secretName
+              required: [format, secretName]
               properties:
                 format:
                   type: string
-                  enum:
-                    - Slack
-                    - Discord
-                    - CloudEvents
+                  enum: [Slack, Discord, CloudEvents]
                   description: "`Slack` or `Discord` for a webhook of theirs, or `CloudEvents` for version 1.0 in structured mode."
                 secretName:
                   type: string
@@ -92,14 +86,7 @@ spec:
                   type: array
                   items:
                     type: string
-                    enum:
-                      - Paused
-                      - Failed
-                      - Aborted
-                      - Completed
-                      - Countdown
-                      - Started
-                      - StagePassed
+                    enum: [Paused, Failed, Aborted, Completed, Countdown, Started, StagePassed]
                 selector:
                   description: Selects objects by their own labels. A backup in a repository also has those of its VM and its schedule. Defaults to the whole namespace.
                   type: object
@@ -118,9 +105,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -134,11 +119,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values, for `In` and `NotIn`.
@@ -167,9 +148,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -178,10 +157,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.
@@ -204,11 +180,7 @@ spec:
                 lastAttempt:
                   description: The latest attempt to deliver a message.
                   type: object
-                  required:
-                    - time
-                    - result
-                    - message
-                    - workflowId
+                  required: [time, result, message, workflowId]
                   properties:
                     time:
                       type: string
@@ -217,10 +189,7 @@ spec:
                       description: Time at which the attempt ended.
                     result:
                       type: string
-                      enum:
-                        - Delivered
-                        - Retrying
-                        - Failed
+                      enum: [Delivered, Retrying, Failed]
                       description: "`Delivered`, `Retrying`, or `Failed` if given up."
                     message:
                       type: string
@@ -233,11 +202,7 @@ spec:
                 lastFailure:
                   description: The last attempt of the latest message that was given up.
                   type: object
-                  required:
-                    - time
-                    - result
-                    - message
-                    - workflowId
+                  required: [time, result, message, workflowId]
                   properties:
                     time:
                       type: string
@@ -246,10 +211,7 @@ spec:
                       description: Time at which the attempt ended.
                     result:
                       type: string
-                      enum:
-                        - Delivered
-                        - Retrying
-                        - Failed
+                      enum: [Delivered, Retrying, Failed]
                       description: "`Delivered`, `Retrying`, or `Failed` if given up."
                     message:
                       type: string

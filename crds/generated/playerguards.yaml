@@ -46,8 +46,7 @@ spec:
         openAPIV3Schema:
           description: PlayerGuard makes updates, restarts, scale-ins and drains of a plain Deployment or StatefulSet wait until its game server is empty.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -62,8 +61,7 @@ spec:
             spec:
               description: Specification of the PlayerGuard.
               type: object
-              required:
-                - selector
+              required: [selector]
               x-kubernetes-validations:
                 - rule: has(self.players) || has(self.preDeleteHook)
                   message: Set players, preDeleteHook or both, or the guard has nothing to wait for.
@@ -99,9 +97,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
-                          - operator
+                        required: [key, operator]
                         x-kubernetes-validations:
                           - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                             message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -119,11 +115,7 @@ spec:
                             description: The label key that the requirement applies to.
                           operator:
                             type: string
-                            enum:
-                              - In
-                              - NotIn
-                              - Exists
-                              - DoesNotExist
+                            enum: [In, NotIn, Exists, DoesNotExist]
                             description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                           values:
                             description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
@@ -139,9 +131,7 @@ spec:
                 players:
                   description: How to ask a server for its players. Without it, only `preDeleteHook` says when a server may stop.
                   type: object
-                  required:
-                    - protocol
-                    - port
+                  required: [protocol, port]
                   x-kubernetes-validations:
                     - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
                       message: path and jsonPath need the protocol HTTP.
@@ -159,14 +149,7 @@ spec:
                   properties:
                     protocol:
                       type: string
-                      enum:
-                        - A2S
-                        - Minecraft
-                        - Bedrock
-                        - Quake3
-                        - Teeworlds
-                        - RCON
-                        - HTTP
+                      enum: [A2S, Minecraft, Bedrock, Quake3, Teeworlds, RCON, HTTP]
                       description: The query that the game answers. `Minecraft`, `RCON` and `HTTP` use TCP, and the others UDP.
                     port:
                       description: The number of a port at the address of the pod, or a name that a container declares.
@@ -190,8 +173,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - key
+                        required: [key]
                         x-kubernetes-validations:
                           - rule: has(self.value) != has(self.valueFrom)
                             message: A header needs either a value or valueFrom.
@@ -210,14 +192,11 @@ spec:
                           valueFrom:
                             description: Reads the value of the header from a Secret.
                             type: object
-                            required:
-                              - secretKeyRef
+                            required: [secretKeyRef]
                             properties:
                               secretKeyRef:
                                 type: object
-                                required:
-                                  - name
-                                  - key
+                                required: [name, key]
                                 description: Secret key that holds the value.
                                 properties:
                                   name:
@@ -250,9 +229,7 @@ spec:
                         caSecret:
                           description: Secret key with PEM-encoded CA certificates to trust instead of the system's. Takes precedence over `ca`.
                           type: object
-                          required:
-                            - name
-                            - key
+                          required: [name, key]
                           properties:
                             name:
                               type: string
@@ -276,9 +253,7 @@ spec:
                     passwordSecretRef:
                       description: "For `RCON`: Secret key that holds the console's password. If the game refuses it, the key `<key>.previous` is tried."
                       type: object
-                      required:
-                        - name
-                        - key
+                      required: [name, key]
                       properties:
                         name:
                           type: string
@@ -308,8 +283,7 @@ spec:
                     countdown:
                       description: Warns the players before `maxWaitSeconds` cuts them off, with the event `StopCountdown` and an optional hook.
                       type: object
-                      required:
-                        - secondsBefore
+                      required: [secondsBefore]
                       properties:
                         secondsBefore:
                           minItems: 1
@@ -324,8 +298,7 @@ spec:
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
-                          required:
-                            - templateName
+                          required: [templateName]
                           properties:
                             templateName:
                               type: string
@@ -338,9 +311,7 @@ spec:
                               type: array
                               items:
                                 type: object
-                                required:
-                                  - name
-                                  - value
+                                required: [name, value]
                                 properties:
                                   name:
                                     type: string
@@ -354,14 +325,11 @@ spec:
                     queryWhen:
                       description: "`Always`, the default, asks each server every 10 seconds. `StopPending` asks only while something waits to stop it, for a game that sleeps while it is empty and wakes at any connection."
                       type: string
-                      enum:
-                        - Always
-                        - StopPending
+                      enum: [Always, StopPending]
                 preDeleteHook:
                   description: Runs when something wants to stop a server, and again after its last player has left.
                   type: object
-                  required:
-                    - templateName
+                  required: [templateName]
                   properties:
                     templateName:
                       type: string
@@ -374,9 +342,7 @@ spec:
                       type: array
                       items:
                         type: object
-                        required:
-                          - name
-                          - value
+                        required: [name, value]
                         properties:
                           name:
                             type: string
@@ -414,8 +380,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - selector
+                    required: [selector]
                     properties:
                       selector:
                         type: object
@@ -439,9 +404,7 @@ spec:
                             type: array
                             items:
                               type: object
-                              required:
-                                - key
-                                - operator
+                              required: [key, operator]
                               x-kubernetes-validations:
                                 - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                   message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -455,11 +418,7 @@ spec:
                                   description: The label key that the requirement applies to.
                                 operator:
                                   type: string
-                                  enum:
-                                    - In
-                                    - NotIn
-                                    - Exists
-                                    - DoesNotExist
+                                  enum: [In, NotIn, Exists, DoesNotExist]
                                   description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                                 values:
                                   description: Label values, for `In` and `NotIn`.
@@ -488,9 +447,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -499,10 +456,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.
@@ -544,8 +498,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - pod
+                    required: [pod]
                     properties:
                       pod:
                         type: string
@@ -555,11 +508,7 @@ spec:
                       state:
                         description: The pod's label `holdfast.dev/players`. Absent if the server has not been asked.
                         type: string
-                        enum:
-                          - starting
-                          - empty
-                          - occupied
-                          - silent
+                        enum: [starting, empty, occupied, silent]
                       players:
                         description: Number of players in its last answer.
                         type: integer
@@ -569,19 +518,11 @@ spec:
                       waiting:
                         description: Absent if nothing waits to stop the server.
                         type: object
-                        required:
-                          - cause
-                          - for
-                          - since
-                          - hookRun
+                        required: [cause, for, since, hookRun]
                         properties:
                           cause:
                             type: string
-                            enum:
-                              - Update
-                              - ScaleIn
-                              - Drain
-                              - Deletion
+                            enum: [Update, ScaleIn, Drain, Deletion]
                             description: "What waits: `Update`, which includes a restart, `ScaleIn`, `Drain`, or a `Deletion` by a user."
                           dependency:
                             description: The pod of `spec.dependencies` whose stop waits. Absent for the server's own.
@@ -590,9 +531,7 @@ spec:
                             maxLength: 253
                           for:
                             type: string
-                            enum:
-                              - Players
-                              - Hook
+                            enum: [Players, Hook]
                             description: "What it waits for: `Players` or the `Hook`."
                           since:
                             type: string
@@ -610,12 +549,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - pod
-                      - uid
-                      - since
-                      - until
-                      - template
+                    required: [pod, uid, since, until, template]
                     properties:
                       pod:
                         type: string
@@ -643,10 +577,7 @@ spec:
                 lostSave:
                   description: A world that may not have saved. Updates wait until its workload has a new template.
                   type: object
-                  required:
-                    - reason
-                    - message
-                    - template
+                  required: [reason, message, template]
                   properties:
                     reason:
                       type: string

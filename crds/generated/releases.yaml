@@ -43,8 +43,7 @@ spec:
         openAPIV3Schema:
           description: Release takes one version through the workloads and VMs that have the label holdfast.dev/release with its name, in stages.
           type: object
-          required:
-            - spec
+          required: [spec]
           properties:
             apiVersion:
               type: string
@@ -59,9 +58,7 @@ spec:
             spec:
               description: Specification of the Release.
               type: object
-              required:
-                - version
-                - stages
+              required: [version, stages]
               x-kubernetes-validations:
                 - rule: self.stages.all(a, self.stages.exists_one(b, a.name == b.name))
                   message: Each stage needs a name of its own.
@@ -82,9 +79,7 @@ spec:
                     - name
                   items:
                     type: object
-                    required:
-                      - name
-                      - kubeconfigSecret
+                    required: [name, kubeconfigSecret]
                     x-kubernetes-validations:
                       - rule: self.name != 'local'
                         message: The name local is reserved for the cluster of the Release.
@@ -130,8 +125,7 @@ spec:
                   description: The stages, in order. A rollback takes the last one first. A member belongs to the first one that matches it.
                   items:
                     type: object
-                    required:
-                      - name
+                    required: [name]
                     properties:
                       name:
                         type: string
@@ -172,9 +166,7 @@ spec:
                             type: array
                             items:
                               type: object
-                              required:
-                                - key
-                                - operator
+                              required: [key, operator]
                               x-kubernetes-validations:
                                 - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
                                   message: In and NotIn need values; Exists and DoesNotExist take none.
@@ -188,11 +180,7 @@ spec:
                                   description: The label key that the requirement applies to.
                                 operator:
                                   type: string
-                                  enum:
-                                    - In
-                                    - NotIn
-                                    - Exists
-                                    - DoesNotExist
+                                  enum: [In, NotIn, Exists, DoesNotExist]
                                   description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
                                 values:
                                   description: Label values, for `In` and `NotIn`.
@@ -223,9 +211,7 @@ spec:
                         type: array
                         items:
                           type: object
-                          required:
-                            - start
-                            - minutes
+                          required: [start, minutes]
                           properties:
                             days:
                               description: The days on which the window opens, from `Mon` to `Sun`. Defaults to every day.
@@ -235,14 +221,7 @@ spec:
                               type: array
                               items:
                                 type: string
-                                enum:
-                                  - Mon
-                                  - Tue
-                                  - Wed
-                                  - Thu
-                                  - Fri
-                                  - Sat
-                                  - Sun
+                                enum: [Mon, Tue, Wed, Thu, Fri, Sat, Sun]
                             start:
                               type: string
                               maxLength: 5
@@ -264,8 +243,7 @@ spec:
                         description: Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.
                         nullable: true
                         type: object
-                        required:
-                          - templateName
+                        required: [templateName]
                         properties:
                           templateName:
                             type: string
@@ -278,9 +256,7 @@ spec:
                             type: array
                             items:
                               type: object
-                              required:
-                                - name
-                                - value
+                              required: [name, value]
                               properties:
                                 name:
                                   type: string
@@ -323,9 +299,7 @@ spec:
                       onFailure:
                         description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions.
                         type: string
-                        enum:
-                          - pause
-                          - abort
+                        enum: [pause, abort]
             status:
               description: Most recently observed state. Written by the controller.
               default:
@@ -344,13 +318,7 @@ spec:
                 phase:
                   description: Summary of the conditions.
                   type: string
-                  enum:
-                    - Progressing
-                    - Paused
-                    - Blocked
-                    - Halted
-                    - Aborted
-                    - Completed
+                  enum: [Progressing, Paused, Blocked, Halted, Aborted, Completed]
                 conditions:
                   description: "`Ready`, `Paused`, `Blocked` and `Stalled`."
                   maxItems: 8
@@ -360,9 +328,7 @@ spec:
                     - type
                   items:
                     type: object
-                    required:
-                      - type
-                      - status
+                    required: [type, status]
                     properties:
                       type:
                         type: string
@@ -371,10 +337,7 @@ spec:
                         description: Type of the condition, such as `Ready`.
                       status:
                         type: string
-                        enum:
-                          - "True"
-                          - "False"
-                          - Unknown
+                        enum: ["True", "False", Unknown]
                         description: "`True`, `False` or `Unknown`."
                       reason:
                         description: Machine-readable reason for the status, in CamelCase.
@@ -400,10 +363,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - reason
-                      - conditions
-                      - summary
+                    required: [reason, conditions, summary]
                     properties:
                       reason:
                         type: string
@@ -439,8 +399,7 @@ spec:
                 commands:
                   description: The commands that apply now. Absent if none does.
                   type: object
-                  required:
-                    - verbs
+                  required: [verbs]
                   properties:
                     verbs:
                       maxItems: 16
@@ -483,13 +442,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - name
-                      - phase
-                      - members
-                      - updated
-                      - updating
-                      - failed
+                    required: [name, phase, members, updated, updating, failed]
                     properties:
                       name:
                         type: string
@@ -497,13 +450,7 @@ spec:
                         description: Name of the stage.
                       phase:
                         type: string
-                        enum:
-                          - Pending
-                          - Updating
-                          - Hook
-                          - Pause
-                          - Confirming
-                          - Passed
+                        enum: [Pending, Updating, Hook, Pause, Confirming, Passed]
                         description: The part that the stage has reached.
                       members:
                         type: integer
@@ -535,12 +482,7 @@ spec:
                         type: array
                         items:
                           type: object
-                          required:
-                            - name
-                            - members
-                            - updated
-                            - updating
-                            - failed
+                          required: [name, members, updated, updating, failed]
                           properties:
                             name:
                               type: string
@@ -646,8 +588,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - member
+                    required: [member]
                     properties:
                       member:
                         type: string
@@ -660,10 +601,7 @@ spec:
                       change:
                         description: "`Back` is a return to `released` or `previous`. Absent if this version does not change the member."
                         type: string
-                        enum:
-                          - Forward
-                          - Back
-                          - Created
+                        enum: [Forward, Back, Created]
                       released:
                         description: Its revision in the last version that completed.
                         type: string
@@ -675,9 +613,7 @@ spec:
                       reverted:
                         description: Set when the member is reverted to an earlier template, until it has `revision` again.
                         type: object
-                        required:
-                          - generation
-                          - sameVersion
+                        required: [generation, sameVersion]
                         properties:
                           generation:
                             type: integer
@@ -700,10 +636,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - name
-                      - reason
-                      - message
+                    required: [name, reason, message]
                     properties:
                       name:
                         type: string
@@ -727,9 +660,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - secret
-                      - hosts
+                    required: [secret, hosts]
                     properties:
                       secret:
                         type: string
@@ -748,10 +679,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - object
-                      - reason
-                      - message
+                    required: [object, reason, message]
                     properties:
                       object:
                         type: string
@@ -777,11 +705,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - member
-                      - cluster
-                      - uid
-                      - generation
+                    required: [member, cluster, uid, generation]
                     properties:
                       member:
                         type: string
@@ -818,9 +742,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - member
-                      - since
+                    required: [member, since]
                     properties:
                       member:
                         type: string
@@ -842,8 +764,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - member
+                    required: [member]
                     properties:
                       member:
                         type: string
@@ -859,8 +780,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - member
+                    required: [member]
                     properties:
                       member:
                         type: string
@@ -887,9 +807,7 @@ spec:
                 freeze:
                   description: Set by `pause` until `resume`. A new version does not clear it.
                   type: object
-                  required:
-                    - time
-                    - message
+                  required: [time, message]
                   properties:
                     time:
                       type: string
@@ -903,9 +821,7 @@ spec:
                 abort:
                   description: Set when the release is aborted, until `retry` or a new version.
                   type: object
-                  required:
-                    - time
-                    - message
+                  required: [time, message]
                   properties:
                     time:
                       type: string
@@ -931,9 +847,7 @@ spec:
                 commandFailure:
                   description: A Command that a member still needs, and that has failed.
                   type: object
-                  required:
-                    - member
-                    - message
+                  required: [member, message]
                   properties:
                     member:
                       type: string
@@ -957,9 +871,7 @@ spec:
                 lastCommand:
                   description: The last command that was applied. It is recorded so that it is not applied twice.
                   type: object
-                  required:
-                    - id
-                    - response
+                  required: [id, response]
                   properties:
                     id:
                       type: string
@@ -980,11 +892,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - time
-                      - version
-                      - reason
-                      - message
+                    required: [time, version, reason, message]
                     properties:
                       time:
                         type: string
@@ -1021,11 +929,7 @@ spec:
                   type: array
                   items:
                     type: object
-                    required:
-                      - version
-                      - outcome
-                      - startTime
-                      - endTime
+                    required: [version, outcome, startTime, endTime]
                     properties:
                       version:
                         type: string
@@ -1033,10 +937,7 @@ spec:
                         description: The version.
                       outcome:
                         type: string
-                        enum:
-                          - Completed
-                          - Aborted
-                          - Superseded
+                        enum: [Completed, Aborted, Superseded]
                         description: How its release ended.
                       rollback:
                         description: True if the version was a rollback.

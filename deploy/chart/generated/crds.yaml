@@ -8523,7 +8523,7 @@ spec:
                       format: date-time
                       description: Time of the decision.
                 nextPlacement:
-                  description: The resources reserved on the same node for a spec change that applies at the next start.
+                  description: The resources reserved on the same node for a spec change that applies at the next start. For its fields, see `status.placement`.
                   type: object
                   required:
                     - cluster
@@ -8535,23 +8535,18 @@ spec:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     numaNode:
-                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -8561,21 +8556,17 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: See `placement`.
                       type: object
                       required:
                         - vcpus
@@ -8583,18 +8574,15 @@ spec:
                       properties:
                         vcpus:
                           type: integer
-                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Bridge
@@ -8602,29 +8590,24 @@ spec:
                             - Nat
                             - Attached
                         networkModel:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - E1000
                         diskBus:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - SATA
                         guestOS:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Linux
                             - Windows
                         cpuModel:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
@@ -8636,9 +8619,7 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: See `placement`.
                               claimName:
-                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
@@ -8646,102 +8627,82 @@ spec:
                                 enum:
                                   - Filesystem
                                   - Block
-                                description: See `placement`.
                               sizeMiB:
-                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - HTTP
                                     - HTTPS
                             periodSeconds:
                               default: 5
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                 refusedChange:
@@ -8768,7 +8729,7 @@ spec:
                       maxLength: 4096
                       description: Why the cluster did not run the new pod.
                 proposedPlacement:
-                  description: A placement that is being checked against concurrent ones.
+                  description: A placement that is being checked against concurrent ones. For its fields, see `status.placement`.
                   type: object
                   required:
                     - cluster
@@ -8780,23 +8741,18 @@ spec:
                     cluster:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     clusterUid:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     node:
                       type: string
                       maxLength: 253
-                      description: See `placement`.
                     numaNode:
-                      description: See `placement`.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     pinnedCPUs:
-                      description: See `placement`.
                       maxItems: 255
                       type: array
                       items:
@@ -8806,21 +8762,17 @@ spec:
                         format: int32
                     cpuMillis:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     memoryMiB:
                       type: integer
-                      description: See `placement`.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
                     isDiskOnly:
-                      description: See `placement`.
                       type: boolean
                     machine:
-                      description: See `placement`.
                       type: object
                       required:
                         - vcpus
@@ -8828,18 +8780,15 @@ spec:
                       properties:
                         vcpus:
                           type: integer
-                          description: See `placement`.
                           minimum: 1
                           maximum: 255
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 64
                           maximum: 4194304
                           format: int32
                         networkMode:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Bridge
@@ -8847,29 +8796,24 @@ spec:
                             - Nat
                             - Attached
                         networkModel:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - E1000
                         diskBus:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Virtio
                             - SATA
                         guestOS:
-                          description: See `placement`.
                           type: string
                           enum:
                             - Linux
                             - Windows
                         cpuModel:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         dataDisks:
-                          description: See `placement`.
                           maxItems: 8
                           type: array
                           items:
@@ -8881,9 +8825,7 @@ spec:
                               name:
                                 type: string
                                 maxLength: 253
-                                description: See `placement`.
                               claimName:
-                                description: See `placement`.
                                 type: string
                                 maxLength: 253
                               volumeMode:
@@ -8891,102 +8833,82 @@ spec:
                                 enum:
                                   - Filesystem
                                   - Block
-                                description: See `placement`.
                               sizeMiB:
-                                description: See `placement`.
                                 type: integer
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
                               isShared:
-                                description: See `placement`.
                                 type: boolean
                         cdrom:
-                          description: See `placement`.
                           type: object
                           properties:
                             containerDisk:
-                              description: See `placement`.
                               type: string
                               maxLength: 512
                             pullSecretName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             sha256:
-                              description: See `placement`.
                               type: string
                               maxLength: 64
                             bootFirst:
-                              description: See `placement`.
                               type: boolean
                         readinessProbe:
-                          description: See `placement`.
                           type: object
                           properties:
                             tcpSocket:
-                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                             httpGet:
-                              description: See `placement`.
                               type: object
                               required:
                                 - port
                               properties:
                                 port:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 65535
                                   format: int32
                                 path:
                                   default: /
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 scheme:
                                   default: HTTP
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - HTTP
                                     - HTTPS
                             periodSeconds:
                               default: 5
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 3600
                               format: int32
                             timeoutSeconds:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 60
                               format: int32
                             failureThreshold:
                               default: 3
-                              description: See `placement`.
                               type: integer
                               minimum: 1
                               maximum: 100
                               format: int32
                     diskId:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                     claimName:
-                      description: See `placement`.
                       type: string
                       maxLength: 253
                 migration:
@@ -9142,7 +9064,7 @@ spec:
                               maximum: 2147483647
                               format: int32
                     peer:
-                      description: "The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone."
+                      description: "The placement on the other node: the target before phase `Accepted`, and the source from then on. Its resources stay reserved until its pod and disk are gone. For its fields, see `status.placement`."
                       type: object
                       required:
                         - cluster
@@ -9157,23 +9079,18 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -9183,21 +9100,17 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -9205,18 +9118,15 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -9224,29 +9134,24 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -9258,9 +9163,7 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -9268,114 +9171,91 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: See `placement`.
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -9384,14 +9264,12 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     standby:
-                      description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`.
+                      description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`. For its fields, see `status.placement`.
                       type: object
                       required:
                         - cluster
@@ -9406,23 +9284,18 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -9432,21 +9305,17 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -9454,18 +9323,15 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -9473,29 +9339,24 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -9507,9 +9368,7 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -9517,114 +9376,91 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: See `placement`.
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -9633,12 +9469,10 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     power:
                       description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
@@ -9965,7 +9799,7 @@ spec:
                       format: date-time
                       description: Time of the latest command, or 1970 before the first. Earlier commands are not applied again.
                     previous:
-                      description: The previous placement, kept until its Secret and PodDisruptionBudget are deleted.
+                      description: The previous placement, kept until its Secret and PodDisruptionBudget are deleted. For its fields, see `status.placement`.
                       type: object
                       required:
                         - cluster
@@ -9980,23 +9814,18 @@ spec:
                         cluster:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         clusterUid:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         node:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         numaNode:
-                          description: See `placement`.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         pinnedCPUs:
-                          description: See `placement`.
                           maxItems: 255
                           type: array
                           items:
@@ -10006,21 +9835,17 @@ spec:
                             format: int32
                         cpuMillis:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         memoryMiB:
                           type: integer
-                          description: See `placement`.
                           minimum: 0
                           maximum: 2147483647
                           format: int32
                         isDiskOnly:
-                          description: See `placement`.
                           type: boolean
                         machine:
-                          description: See `placement`.
                           type: object
                           required:
                             - vcpus
@@ -10028,18 +9853,15 @@ spec:
                           properties:
                             vcpus:
                               type: integer
-                              description: See `placement`.
                               minimum: 1
                               maximum: 255
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 64
                               maximum: 4194304
                               format: int32
                             networkMode:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Bridge
@@ -10047,29 +9869,24 @@ spec:
                                 - Nat
                                 - Attached
                             networkModel:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - E1000
                             diskBus:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Virtio
                                 - SATA
                             guestOS:
-                              description: See `placement`.
                               type: string
                               enum:
                                 - Linux
                                 - Windows
                             cpuModel:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             dataDisks:
-                              description: See `placement`.
                               maxItems: 8
                               type: array
                               items:
@@ -10081,9 +9898,7 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: See `placement`.
                                   claimName:
-                                    description: See `placement`.
                                     type: string
                                     maxLength: 253
                                   volumeMode:
@@ -10091,114 +9906,91 @@ spec:
                                     enum:
                                       - Filesystem
                                       - Block
-                                    description: See `placement`.
                                   sizeMiB:
-                                    description: See `placement`.
                                     type: integer
                                     minimum: 0
                                     maximum: 2147483647
                                     format: int32
                                   isShared:
-                                    description: See `placement`.
                                     type: boolean
                             cdrom:
-                              description: See `placement`.
                               type: object
                               properties:
                                 containerDisk:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 512
                                 pullSecretName:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 sha256:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 64
                                 bootFirst:
-                                  description: See `placement`.
                                   type: boolean
                             readinessProbe:
-                              description: See `placement`.
                               type: object
                               properties:
                                 tcpSocket:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                 httpGet:
-                                  description: See `placement`.
                                   type: object
                                   required:
                                     - port
                                   properties:
                                     port:
                                       type: integer
-                                      description: See `placement`.
                                       minimum: 1
                                       maximum: 65535
                                       format: int32
                                     path:
                                       default: /
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     scheme:
                                       default: HTTP
-                                      description: See `placement`.
                                       type: string
                                       enum:
                                         - HTTP
                                         - HTTPS
                                 periodSeconds:
                                   default: 5
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 3600
                                   format: int32
                                 timeoutSeconds:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 60
                                   format: int32
                                 failureThreshold:
                                   default: 3
-                                  description: See `placement`.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                   format: int32
                         diskId:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         claimName:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         instanceId:
                           type: string
                           maxLength: 253
-                          description: See `placement`.
                         adoptedBy:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         owner:
-                          description: See `placement`.
                           type: string
                           maxLength: 253
                         state:
@@ -10207,12 +9999,10 @@ spec:
                             - Reserved
                             - Bound
                             - Releasing
-                          description: See `placement`.
                         placedAt:
                           type: string
                           maxLength: 64
                           format: date-time
-                          description: See `placement`.
                     isPreviousUnused:
                       description: True if `previous` was an earlier attempt, which never booted.
                       type: boolean
@@ -10280,6 +10070,7 @@ spec:
                         - boots
                       properties:
                         placement:
+                          description: The placement of these disks. It lists only the data disks that were replaced. For its fields, see `status.placement`.
                           type: object
                           required:
                             - cluster
@@ -10290,28 +10081,22 @@ spec:
                             - instanceId
                             - state
                             - placedAt
-                          description: The placement of these disks. It lists only the data disks that were replaced.
                           properties:
                             cluster:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             clusterUid:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             node:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             numaNode:
-                              description: See `placement`.
                               type: integer
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             pinnedCPUs:
-                              description: See `placement`.
                               maxItems: 255
                               type: array
                               items:
@@ -10321,21 +10106,17 @@ spec:
                                 format: int32
                             cpuMillis:
                               type: integer
-                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             memoryMiB:
                               type: integer
-                              description: See `placement`.
                               minimum: 0
                               maximum: 2147483647
                               format: int32
                             isDiskOnly:
-                              description: See `placement`.
                               type: boolean
                             machine:
-                              description: See `placement`.
                               type: object
                               required:
                                 - vcpus
@@ -10343,18 +10124,15 @@ spec:
                               properties:
                                 vcpus:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 1
                                   maximum: 255
                                   format: int32
                                 memoryMiB:
                                   type: integer
-                                  description: See `placement`.
                                   minimum: 64
                                   maximum: 4194304
                                   format: int32
                                 networkMode:
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Bridge
@@ -10362,29 +10140,24 @@ spec:
                                     - Nat
                                     - Attached
                                 networkModel:
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Virtio
                                     - E1000
                                 diskBus:
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Virtio
                                     - SATA
                                 guestOS:
-                                  description: See `placement`.
                                   type: string
                                   enum:
                                     - Linux
                                     - Windows
                                 cpuModel:
-                                  description: See `placement`.
                                   type: string
                                   maxLength: 253
                                 dataDisks:
-                                  description: See `placement`.
                                   maxItems: 8
                                   type: array
                                   items:
@@ -10396,9 +10169,7 @@ spec:
                                       name:
                                         type: string
                                         maxLength: 253
-                                        description: See `placement`.
                                       claimName:
-                                        description: See `placement`.
                                         type: string
                                         maxLength: 253
                                       volumeMode:
@@ -10406,114 +10177,91 @@ spec:
                                         enum:
                                           - Filesystem
                                           - Block
-                                        description: See `placement`.
                                       sizeMiB:
-                                        description: See `placement`.
                                         type: integer
                                         minimum: 0
                                         maximum: 2147483647
                                         format: int32
                                       isShared:
-                                        description: See `placement`.
                                         type: boolean
                                 cdrom:
-                                  description: See `placement`.
                                   type: object
                                   properties:
                                     containerDisk:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 512
                                     pullSecretName:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 253
                                     sha256:
-                                      description: See `placement`.
                                       type: string
                                       maxLength: 64
                                     bootFirst:
-                                      description: See `placement`.
                                       type: boolean
                                 readinessProbe:
-                                  description: See `placement`.
                                   type: object
                                   properties:
                                     tcpSocket:
-                                      description: See `placement`.
                                       type: object
                                       required:
                                         - port
                                       properties:
                                         port:
                                           type: integer
-                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                     httpGet:
-                                      description: See `placement`.
                                       type: object
                                       required:
                                         - port
                                       properties:
                                         port:
                                           type: integer
-                                          description: See `placement`.
                                           minimum: 1
                                           maximum: 65535
                                           format: int32
                                         path:
                                           default: /
-                                          description: See `placement`.
                                           type: string
                                           maxLength: 512
                                         scheme:
                                           default: HTTP
-                                          description: See `placement`.
                                           type: string
                                           enum:
                                             - HTTP
                                             - HTTPS
                                     periodSeconds:
                                       default: 5
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 3600
                                       format: int32
                                     timeoutSeconds:
                                       default: 3
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 60
                                       format: int32
                                     failureThreshold:
                                       default: 3
-                                      description: See `placement`.
                                       type: integer
                                       minimum: 1
                                       maximum: 100
                                       format: int32
                             diskId:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             claimName:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             instanceId:
                               type: string
                               maxLength: 253
-                              description: See `placement`.
                             adoptedBy:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             owner:
-                              description: See `placement`.
                               type: string
                               maxLength: 253
                             state:
@@ -10522,12 +10270,10 @@ spec:
                                 - Reserved
                                 - Bound
                                 - Releasing
-                              description: See `placement`.
                             placedAt:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: See `placement`.
                         replacedAt:
                           type: string
                           maxLength: 64
@@ -10548,7 +10294,7 @@ spec:
                           description: True once the VM has released these disks.
                           type: boolean
                         restore:
-                          description: The restore from a repository that created these disks.
+                          description: The restore from a repository that created these disks. For its fields, see `status.restore`.
                           type: object
                           required:
                             - id
@@ -10562,24 +10308,19 @@ spec:
                             id:
                               type: string
                               maxLength: 253
-                              description: Identifies the restore across its attempts.
                             backup:
                               type: string
                               maxLength: 253
-                              description: Name of the ComputeNodeBackup.
                             repository:
                               type: string
                               maxLength: 253
-                              description: Name of its ComputeBackupRepository.
                             snapshot:
                               type: string
                               maxLength: 253
-                              description: restic's ID of its snapshot.
                             takenAt:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: The point in time at which all disks were captured, or the copy of a claim began.
                             source:
                               type: object
                               required:
@@ -10587,12 +10328,10 @@ spec:
                                 - name
                                 - uuid
                                 - hasUserData
-                              description: The VM that was backed up.
                               properties:
                                 namespace:
                                   type: string
                                   maxLength: 253
-                                  description: Namespace of the ComputeNode.
                                 name:
                                   type: string
                                   maxLength: 253
@@ -10600,18 +10339,14 @@ spec:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                                       message: The name must contain only lower case letters, digits, - and dots.
                                       reason: FieldValueInvalid
-                                  description: Its name.
                                 uuid:
                                   type: string
                                   maxLength: 253
-                                  description: Its UUID.
                                 hasUserData:
                                   type: boolean
-                                  description: True if the snapshot has its user data.
                             files:
                               maxItems: 10
                               type: array
-                              description: The disks and the UEFI variables.
                               items:
                                 type: object
                                 required:
@@ -10621,39 +10356,31 @@ spec:
                                   name:
                                     type: string
                                     maxLength: 253
-                                    description: Name of the file in the snapshot.
                                   virtualBytes:
                                     type: integer
-                                    description: The size that the guest sees.
                                     minimum: 0
                                     format: int64
                             lineage:
-                              description: The history of the disks up to that backup, newest first.
                               maxItems: 16
                               type: array
                               items:
                                 type: object
                                 properties:
                                   id:
-                                    description: "Identifies the period: the VM's UID, or the ID of the restore that began it. If absent, backups are matched to the period by their time."
                                     type: string
                                     maxLength: 253
                                   since:
-                                    description: When the period began. Absent if no earlier VM had this UUID.
                                     type: string
                                     maxLength: 64
                                     format: date-time
                                   until:
-                                    description: The `takenAt` of the backup from which the next period was restored.
                                     type: string
                                     maxLength: 64
                                     format: date-time
                             userDataFor:
-                              description: The instance ID whose Secret has the user data.
                               type: string
                               maxLength: 253
                             task:
-                              description: What the restic pod is doing.
                               type: object
                               required:
                                 - id
@@ -10661,9 +10388,7 @@ spec:
                                 id:
                                   type: string
                                   maxLength: 253
-                                  description: Identifies this attempt.
                                 disks:
-                                  description: The disks that it restores. Absent if it fetches the user data.
                                   maxItems: 9
                                   type: array
                                   items:
@@ -10672,21 +10397,16 @@ spec:
                                       - volume
                                     properties:
                                       dataDisk:
-                                        description: Name of the data disk. Absent for the root disk.
                                         type: string
                                         maxLength: 253
                                       volume:
                                         type: string
                                         maxLength: 253
-                                        description: Its claim, or its directory on the node.
                                       isBesideRoot:
-                                        description: True for a data disk in the volume of the root disk.
                                         type: boolean
                                       isKept:
-                                        description: True if the volume keeps the data that it had.
                                         type: boolean
                             failure:
-                              description: Why the restore is retried.
                               type: object
                               required:
                                 - attempts
@@ -10696,7 +10416,6 @@ spec:
                               properties:
                                 attempts:
                                   type: integer
-                                  description: The number of consecutive failures.
                                   minimum: 0
                                   maximum: 2147483647
                                   format: int32
@@ -10704,17 +10423,13 @@ spec:
                                   type: string
                                   maxLength: 64
                                   format: date-time
-                                  description: Time of the latest one.
                                 reason:
                                   type: string
                                   maxLength: 253
-                                  description: Its cause, in CamelCase.
                                 message:
                                   type: string
                                   maxLength: 4096
-                                  description: Human-readable form of `reason`.
                             disks:
-                              description: The disks whose restore has finished.
                               maxItems: 9
                               type: array
                               items:
@@ -10723,26 +10438,21 @@ spec:
                                   - volume
                                 properties:
                                   dataDisk:
-                                    description: Name of the data disk. Absent for the root disk.
                                     type: string
                                     maxLength: 253
                                   volume:
                                     type: string
                                     maxLength: 253
-                                    description: Its claim, or its directory on the node.
                                   isBesideRoot:
-                                    description: True for a data disk in the volume of the root disk.
                                     type: boolean
                                   isKept:
-                                    description: True if the volume keeps the data that it had.
                                     type: boolean
                             completedAt:
-                              description: When the restore of all disks finished. The guest does not boot before that.
                               type: string
                               maxLength: 64
                               format: date-time
                         rootCopy:
-                          description: The restore that created this root disk, if its backup was in a claim.
+                          description: The restore that created this root disk, if its backup was in a claim. For its fields, see `status.recovery.rootCopy`.
                           type: object
                           required:
                             - id
@@ -10752,16 +10462,13 @@ spec:
                             id:
                               type: string
                               maxLength: 253
-                              description: Identifies the restore.
                             backup:
                               type: string
                               maxLength: 253
-                              description: Name of the ComputeNodeBackup.
                             at:
                               type: string
                               maxLength: 64
                               format: date-time
-                              description: When the restore began.
                         rootSizeGiB:
                           description: Size of that root disk, rounded up.
                           type: integer
