@@ -56,9 +56,9 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, ke
   const uuid = vm.spec.uuid ?? result.diskOwner?.uuid ?? vm.status.uuid;
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
-  const { image, period, networkMode } = result.diskOwner ?? {};
+  const { image, period, networkMode, addresses } = result.diskOwner ?? {};
   const diskOrigin =
-    (result.diskOwner ?? keptDisk) === undefined ? vm.status.diskOrigin : { image, period, networkMode };
+    (result.diskOwner ?? keptDisk) === undefined ? vm.status.diskOrigin : { image, period, networkMode, addresses };
   // cloud-init gives no keys to a disk that has booted before, and the backup in the spec would overwrite it.
   const unused = kept && { sshKeys: undefined, restore: undefined };
   const migration = withNewTarget(vm, placement.node);

@@ -14,6 +14,7 @@ import { FINALIZER, POLICY_CHECKED_ANNOTATION } from '../../core/compute-node/na
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import { pendingCarry } from '../../core/compute-node/restore/carry.ts';
 import { restoreStateOf, staysOnNode } from '../../core/compute-node/restore/state.ts';
+import { findAddressUser } from '../../core/compute-node/static-addresses.ts';
 import { confirmedClusterUid, type Step } from '../../core/compute-node/steps.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
@@ -150,6 +151,8 @@ async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, ins
   });
   if (otherUser !== undefined)
     throw new StepError({ reason: 'DiskLocked', message: `${otherUser} has a disk of spec.root or spec.dataDisks` });
+  const conflict = findAddressUser(upcoming, listOtherVms(ports, vm));
+  if (conflict !== undefined) throw new StepError(conflict);
   await provider.create(vm, instance, secretReaderOf(ports, vm));
 }
 

@@ -38,6 +38,8 @@ export function readDefinition(podInfo: string): VmDefinition | undefined {
   if (definition.cpuModel !== undefined && !CPU_MODEL_PATTERN.test(definition.cpuModel)) return undefined;
   const { vcpus, memoryMiB, sizeGiB, growToGiB, numa, dataDisks = [] } = definition;
   const numbers = [vcpus, memoryMiB, sizeGiB ?? 0, growToGiB ?? 0, numa ? numa.node : 0, numa?.pinnedCPUs ?? []].flat();
+  const { extra = [] } = definition.network;
+  if (!Array.isArray(extra) || !extra.every((card) => isCount(card?.slot) && card.slot > 0)) return undefined;
   if (definition.livenessProbe !== undefined && !isLivenessProbe(definition.livenessProbe)) return undefined;
   if (definition.sshKeys !== undefined && !isSshKeysRequest(definition.sshKeys)) return undefined;
   return numbers.every(isCount) && Array.isArray(dataDisks) && dataDisks.every(isDataDisk) ? definition : undefined;

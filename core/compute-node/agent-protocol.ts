@@ -18,6 +18,9 @@ const OLDEST_PROTOCOL = 2;
 /** Older agents know no data disk beside the root disk. */
 export const DATA_FILES_PROTOCOL = 3;
 
+/** Older agents know no static address on an attached network, and only one card. */
+export const CARDS_PROTOCOL = 3;
+
 export const isOutdated = (protocol: number): boolean => protocol < OLDEST_PROTOCOL;
 
 export const AGENT_OUTDATED: Cause = {

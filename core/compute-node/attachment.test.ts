@@ -22,8 +22,8 @@ const podIn = (mode: string, hasSandbox: 'True' | 'False' = 'True'): Pod => ({
 });
 
 test("the pod's address is the guest's in every mode but Attached", () => {
-  for (const mode of ['Bridge', 'Nat', 'User']) expect(guestAddressOf(podIn(mode))).toBe('10.1.0.1');
-  expect(guestAddressOf(podIn('Attached'))).toBeUndefined();
+  for (const mode of ['Bridge', 'Nat', 'User']) expect(guestAddressOf(computeNode('db'), podIn(mode))).toBe('10.1.0.1');
+  expect(guestAddressOf(computeNode('db'), podIn('Attached'))).toBeUndefined();
 });
 
 test('a pod that stays without a sandbox points to the attachment', () => {

@@ -14,6 +14,7 @@ import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedQemu, keepsReplacedAgent } from './pod-updates.ts';
 import { halted } from './restore/halted.ts';
+import { addressNotApplied } from './static-addresses.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {
@@ -28,6 +29,7 @@ export function listConditions(vm: Vm, observation: VmObservation, summary: Summ
     isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired'),
     isAgentKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
     addressMayChange(vm),
+    addressNotApplied(vm),
     halted(vm, observation),
     ...listWarnings(vm, observation),
   ].filter((condition) => condition !== undefined);

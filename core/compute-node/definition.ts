@@ -1,6 +1,7 @@
 /** Translates a ComputeNode into the descriptions that its agent reads. */
 
 import type { Machine, Placement } from '../../crds/compute/allocation.ts';
+import { toDefinedCards } from './cards.ts';
 import { toDefinedCdrom } from './cdrom.ts';
 import { networkModeOf } from './defaults.ts';
 import { listAliases } from './disks/aliases.ts';
@@ -56,7 +57,14 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     livenessProbe: spec.livenessProbe,
     sshKeys: toSshKeysRequest(vm),
     freeze: toFreezePolicy(vm),
-    network: { mode, model: placement.machine?.networkModel, addressing, ports, mac: status.mac },
+    network: {
+      mode,
+      model: placement.machine?.networkModel,
+      addressing,
+      ports,
+      mac: status.mac,
+      ...toDefinedCards(vm, placement.machine),
+    },
     numa: isStrict && numaNode !== undefined ? { node: numaNode, pinnedCPUs } : undefined,
     preferredNumaNode: isStrict ? undefined : numaNode,
     onGuestShutdown: spec.onGuestShutdown,

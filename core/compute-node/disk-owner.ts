@@ -6,6 +6,8 @@ const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const NAMESPACE = new RegExp(`^${LABEL}$`);
 const NAME = new RegExp(`^${LABEL}(\\.${LABEL})*$`);
 const MAC = /^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$/;
+const ADDRESS = /^[-.a-z0-9]{1,253}=[.0-9]{7,15}$/;
+const MAX_CARDS = 4;
 const MAX_LENGTH = 63;
 const MAX_ALIAS_LENGTH = 253;
 /** The limit of `status.diskAliases` in the schema. */
@@ -27,9 +29,15 @@ export function parseDiskOwner(value: unknown): DiskOwner {
     ...(fields.image !== undefined && { image: read('image', 'a hash', (text) => NAME.test(text)) }),
     ...(fields.period !== undefined && { period: read('period', 'an ID', (text) => NAME.test(text)) }),
     ...(fields.networkMode === 'Nat' && { networkMode: 'Nat' }),
+    ...(isAddressList(fields.addresses) && { addresses: fields.addresses }),
     ...(fields.aliases !== undefined && { aliases: parseAliases(fields.aliases) }),
   };
 }
+
+const isAddressList = (value: unknown): value is string[] =>
+  Array.isArray(value) &&
+  value.length <= MAX_CARDS &&
+  value.every((each) => typeof each === 'string' && ADDRESS.test(each));
 
 function parseAliases(value: unknown): string[] {
   const isName = (each: unknown): boolean =>

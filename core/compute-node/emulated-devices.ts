@@ -1,6 +1,8 @@
 /** The devices that a VM has instead of those of virtio. */
+
 import type { Machine } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
+import { toSpecCards } from './cards.ts';
 
 export type EmulatedDevices = Pick<Machine, 'guestOS' | 'diskBus' | 'networkModel'>;
 
@@ -21,7 +23,7 @@ export function emulatedDevicesOf({ guestOS, diskBus, network }: ComputeNodeSpec
 }
 
 /** The spec with the devices that `machine` has, whatever change is pending. */
-export function withDevicesOf(spec: ComputeNodeSpec, machine: EmulatedDevices): ComputeNodeSpec {
+export function withDevicesOf(spec: ComputeNodeSpec, machine: Partial<Machine>): ComputeNodeSpec {
   const { guestOS } = machine;
   const virtio = guestOS === 'Windows' ? 'Virtio' : undefined;
   return {
@@ -30,6 +32,6 @@ export function withDevicesOf(spec: ComputeNodeSpec, machine: EmulatedDevices): 
     // A restore validates this spec.
     timeZone: guestOS === 'Windows' ? spec.timeZone : undefined,
     diskBus: machine.diskBus ?? virtio,
-    network: { ...spec.network, model: machine.networkModel ?? virtio },
+    network: { ...spec.network, ...toSpecCards(machine), model: machine.networkModel ?? virtio },
   };
 }

@@ -1,5 +1,5 @@
 /**
- * Changes of the spec that need a new pod: the size, CPU model, network mode, data disks, CD drive and probe. A change is
+ * Changes of the spec that need a new pod: the size, CPU model, network, data disks, CD drive and probe. A change is
  * reserved as `status.nextPlacement`, and becomes `status.placement` once its pod is scheduled. Until then it can be
  * taken back.
  */
@@ -10,6 +10,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
+import { toMachineCards } from './cards.ts';
 import { toMachineCdrom, withFileOfSpec } from './cdrom.ts';
 import { networkModeOf } from './defaults.ts';
 import { explainUnschedulable } from './disks/claim-problems.ts';
@@ -33,6 +34,8 @@ const describeMachine = ({
   cpuModel,
   networkMode,
   networkModel,
+  allowedMACs,
+  extraCards,
   diskBus,
   guestOS,
   dataDisks = [],
@@ -44,6 +47,8 @@ const describeMachine = ({
   'spec.network.mode': networkMode,
   // The hash is stored, so a field that a VM does not use stays undefined.
   'spec.network.model': networkModel,
+  'spec.network.allowedMACs': allowedMACs,
+  'spec.network.extra': extraCards,
   'spec.diskBus': diskBus,
   'spec.guestOS': guestOS,
   'spec.dataDisks': dataDisks.map(({ name, claimName }) => ({ name, claimName })),
@@ -63,7 +68,7 @@ export function listChangedFields(vm: ComputeNode, { machine }: Allocation): str
   const { spec } = vm;
   const networkMode = networkModeOf(vm);
   const wanted = Object.entries(
-    describeMachine({ ...spec, ...spec.resources, ...emulatedDevicesOf(spec), networkMode }),
+    describeMachine({ ...spec, ...spec.resources, ...emulatedDevicesOf(spec), ...toMachineCards(vm), networkMode }),
   );
   const accepted = Object.values(describeMachine({ networkMode, ...asApplied(vm, machine) }));
   return wanted.flatMap(([field, value], index) =>
@@ -76,7 +81,7 @@ export function hashMachines(vm: ComputeNode): { template: string; stable: strin
   const { spec, status } = vm;
   const hash = (machine: MachineSpec): string =>
     shortHash(canonicalJson(describeMachine({ networkMode: networkModeOf(vm), ...machine })));
-  const wanted = { ...spec, ...spec.resources, ...emulatedDevicesOf(spec) };
+  const wanted = { ...spec, ...spec.resources, ...emulatedDevicesOf(spec), ...toMachineCards(vm) };
   const placed = status?.placement?.machine;
   return { template: hash(wanted), stable: hash(placed ? asApplied(vm, placed) : wanted) };
 }

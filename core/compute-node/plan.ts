@@ -29,6 +29,7 @@ import { advanceRestore } from './restore/advance.ts';
 import { followFence, recordFence } from './restore/fence.ts';
 import { advanceRecovery } from './restore/recover.ts';
 import { recordSshKeys } from './ssh-keys.ts';
+import { recordInitialAddresses } from './static-addresses.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
 
 interface PlanOptions {
@@ -110,6 +111,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
+  const addresses = { guestAddresses: agent?.guestAddresses, initialAddresses: recordInitialAddresses(vm) };
   return {
     ...status,
     placement: { ...placement, state },
@@ -117,8 +119,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     power: applyObservation(power, observation, options.nowMs),
     fencedNode: recordFence(placement, observation),
     podName: pod?.metadata.name,
-    address: guestAddressOf(pod),
-    guestAddresses: agent?.guestAddresses,
+    ...addresses,
+    address: guestAddressOf({ ...vm, status: { ...status, ...addresses } }, pod),
     unendedFreeze: recordUnendedFreeze(vm, agent),
     bootCount,
     rootStorage: recordRootStorage(placed, observation),

@@ -4,8 +4,12 @@ import type { VmDefinition } from './protocol.ts';
 type Network = Pick<VmDefinition['network'], 'mode' | 'ports'>;
 export type NetworkMode = Network['mode'];
 
-/** A TAP device needs a privileged init container, and a node that has passed the check of Bridge mode. */
+/** Whether the first card has a TAP device. */
 export const usesTap = ({ mode }: Network): boolean => mode !== 'User';
+
+/** A TAP device needs a privileged init container, and a node that has passed the check of Bridge mode. */
+export const hasAnyTap = (network: Network & { extra?: readonly object[] }): boolean =>
+  usesTap(network) || Boolean(network.extra?.length);
 
 /** Whether the guest gets all traffic to the pod's address, apart from `RESERVED_PORTS`. */
 const getsPodTraffic = ({ mode }: Network): boolean => mode === 'Bridge' || mode === 'Nat';
@@ -23,8 +27,9 @@ export const RESERVED_PORTS = { first: 29_700, last: AGENT_PORT } as const;
 /** The capabilities of the init container that creates the TAP device. */
 export const NETWORK_INIT_CAPABILITIES: readonly string[] = ['NET_ADMIN'];
 
-/** The pod's second interface in Attached mode. A pod outlives agent upgrades, so this must not change. */
-export const ATTACHED_INTERFACE = 'attached0';
+/** The pod's interface for a card on an attached network. A pod outlives agent upgrades, so this must not change. */
+export const attachedInterface = (slot: number): string => `attached${slot}`;
+export const ATTACHED_INTERFACE = attachedInterface(0);
 
 /** Every kubelet allows these sysctls: they are in the safe set. */
 export function podSysctls({ mode, ports = [] }: Network): { name: string; value: string }[] {

@@ -4,6 +4,7 @@
  */
 
 import type { AttachedDisk } from '../../crds/compute/allocation.ts';
+import type { CardSettings } from '../../crds/compute/cards.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { DataDiskFile, DiskBus, DiskOrigin } from '../../crds/compute/disks.ts';
 import type { Cdrom, VmImage } from '../../crds/compute/image.ts';
@@ -18,6 +19,9 @@ import type { TransferReport, TransferRequest } from './transfer.ts';
 export type { Cdrom, DataDiskFile, DiskBus, LivenessProbe, NetworkModel, VmImage };
 export type PowerMode = 'Soft' | 'Hard';
 export type Firmware = 'BIOS' | 'UEFI';
+
+/** A card on an attached network. The first card has slot 0, and no `attachment` here. */
+export type AttachedCard = CardSettings & { slot: number; mac: string; attachment?: string };
 
 /** Controller to agent. The policies, `livenessProbe`, `sshKeys`, `freeze` and the growth of disks apply immediately, and the rest at the next boot. */
 export interface VmDefinition {
@@ -57,7 +61,8 @@ export interface VmDefinition {
   freeze?: FreezePolicy;
   /** True once the VM has booted, or if it has no image to import. A missing disk is then reported, and never replaced by a new one. */
   requireDisk: boolean;
-  network: Pick<ComputeNodeSpec['network'], 'model' | 'addressing' | 'ports'> & { mode: NetworkMode; mac: string };
+  network: Pick<ComputeNodeSpec['network'], 'model' | 'addressing' | 'ports'> &
+    CardSettings & { mode: NetworkMode; mac: string; extra?: AttachedCard[] };
   /** `pinnedCPUs` has one host CPU per vCPU. Without it, the VM may use every CPU of the NUMA node. */
   numa?: { node: number; pinnedCPUs?: number[] };
   /** Instead of `numa`, for policy `Auto`. It never keeps a guest from starting, so an agent may ignore it. */

@@ -1,7 +1,9 @@
 /** What the status of a ComputeNode records about the resources and disks that it holds on a node. */
+
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
 import { describedAt } from '../structural.ts';
+import { acceptedCardSchema, MAX_ALLOWED_MACS, MAX_EXTRA_CARDS } from './cards.ts';
 import { diskBusSchema, MAX_DATA_DISKS } from './disks.ts';
 import { guestOSSchema, NETWORK_MODES, networkModelSchema, resourcesSchema } from './machine.ts';
 import { acceptedProbeSchema } from './readiness-probe.ts';
@@ -28,6 +30,8 @@ const insertedCdromSchema = z.object({
 const machineSchema = resourcesSchema.extend({
   networkMode: z.enum(NETWORK_MODES).optional().describe('The network mode.'),
   networkModel: networkModelSchema.optional().describe('The network card. Absent for `Virtio`.'),
+  allowedMACs: z.array(name).max(MAX_ALLOWED_MACS).optional().describe('Those of the first card.'),
+  extraCards: z.array(acceptedCardSchema).max(MAX_EXTRA_CARDS).optional().describe('The extra cards.'),
   diskBus: diskBusSchema.optional().describe('The bus of the disks. Absent for `Virtio`.'),
   guestOS: guestOSSchema.optional().describe('The system that the hardware is for. Absent for `Linux`.'),
   cpuModel: name.optional().describe('The CPU model.'),

@@ -188,7 +188,7 @@ export const computeNodeSpecSchema = withRules(
     network: networkSchema
       .default({ addressing: 'DHCP' })
       .describe(
-        'The network interface. Immutable, except for `model`, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.',
+        'The network cards. Immutable, except for `model`, `allowedMACs` and which cards `extra` has, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.',
       ),
     sshKeys: z
       .array(matching(String.raw`^[^\r\n]+\n?$`, 4096, 'An SSH key must be one line.'))

@@ -1,8 +1,9 @@
 /** The parts of the ComputeNode spec that describe the virtual hardware. */
 import { z } from 'zod';
 import { type Rule, withRules } from '../rule.ts';
+import { allCardsRules, cardRules, cardShape, extraCardsSchema, macSchema } from './cards.ts';
 import { hasRestoredSpecRule } from './restored-spec.ts';
-import { dnsName, immutable, matching } from './rules.ts';
+import { dnsName, immutable } from './rules.ts';
 
 export const resourcesSchema = z.object({
   vcpus: z.int32().min(1).max(255).describe('Number of virtual CPUs.'),
@@ -66,13 +67,9 @@ const networkFields = z.object({
     .describe(
       'How the config drive configures the interface. cloud-init applies a `Static` address only at the first boot, so in Bridge mode it needs a fixed pod address.',
     ),
-  mac: matching(
-    '^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$',
-    17,
-    'The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.',
-  )
-    .optional()
-    .describe('MAC address of the guest. Defaults to a generated one.'),
+  mac: macSchema.optional().describe('MAC address of the guest. Defaults to a generated one.'),
+  ...cardShape,
+  extra: extraCardsSchema.optional().describe('Further cards, each on an attached network of its own.'),
   ports: z
     .array(portSchema)
     .max(64)
@@ -108,16 +105,20 @@ export const networkSchema = withRules(networkFields, [
   },
   {
     cel: "!has(self.mode) || self.mode != 'Attached' || self.addressing == 'DHCP'",
-    message: "In mode Attached, the guest gets its address from the network's DHCP server or from its user data.",
+    message: 'In mode Attached, leave this at DHCP. For a static address, set the field address.',
     reason: 'FieldValueInvalid',
     fieldPath: '.addressing',
     isValid: ({ mode, addressing }) => mode !== 'Attached' || addressing === 'DHCP',
   },
   notInAttachedMode('ports'),
   notInAttachedMode('podAnnotations'),
+  ...cardRules,
+  ...allCardsRules,
   // default-rules.ts has the rule for mode.
   ...Object.keys(networkFields.shape)
-    .filter((field) => field !== 'mode' && field !== 'model' && !hasRestoredSpecRule(`network.${field}`))
+    .filter(
+      (field) => !['mode', 'model', 'allowedMACs', 'extra'].includes(field) && !hasRestoredSpecRule(`network.${field}`),
+    )
     .map(immutable),
 ]);
 

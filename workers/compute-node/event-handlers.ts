@@ -7,6 +7,7 @@ import { needsSync } from '../../activities/compute-node/sync.ts';
 import { BACKUP_REASONS } from '../../core/compute-node/backup/restored-vm.ts';
 import { DISK_REJECTIONS } from '../../core/compute-node/disks/disk.ts';
 import { WAITING_FOR_BUDGET } from '../../core/compute-node/migration/budgets.ts';
+import { ADDRESS_IN_USE } from '../../core/compute-node/static-addresses.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { pause } from '../../kubernetes/deadline.ts';
@@ -27,6 +28,7 @@ const INVENTORY_REASONS = new Set([
   'NodeAgentNotReady',
   'DiskLocked',
   'TooManyMigrations',
+  ADDRESS_IN_USE,
   ...DISK_REJECTIONS,
   ...BACKUP_REASONS,
 ]);

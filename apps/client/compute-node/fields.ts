@@ -1,4 +1,6 @@
 /** Describes the settings and the state of a VM, as labeled texts. */
+
+import { toDefinedCards } from '../../../core/compute-node/cards.ts';
 import {
   DEFAULT_STORAGE,
   networkModeOf,
@@ -8,6 +10,7 @@ import {
 import { dataFileGiB } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { type EmulatedDevices, emulatedDevicesOf } from '../../../core/compute-node/emulated-devices.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
+import { listUnapplied } from '../../../core/compute-node/static-addresses.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
@@ -29,6 +32,7 @@ export function describeVm(vm: ComputeNode): Record<string, string | undefined> 
       status.address,
       status.mac,
     ),
+    'Extra cards': describeExtraCards(vm),
     Devices: describeDevices(vm),
     'Guest agent': status.guestAddresses && joinParts('connected', ...status.guestAddresses),
     'SSH users': status.sshKeys?.users?.join(', ') || undefined,
@@ -82,6 +86,14 @@ function describeDataDisks(vm: ComputeNode): string | undefined {
   const machine = status?.placement?.machine;
   if (!spec.dataDisks?.length && !machine?.dataDisks?.length) return undefined;
   return besideSpec(machine && format(machine.dataDisks), format(spec.dataDisks));
+}
+
+function describeExtraCards(vm: ComputeNode): string | undefined {
+  const cards = toDefinedCards(vm, vm.status?.placement?.machine).extra?.map(({ attachment = '', address, mac }) => {
+    const isMissing = listUnapplied(vm).some((each) => each.attachment === attachment);
+    return joinParts(attachment, address ?? 'DHCP', isMissing && 'not set by the config drive', mac);
+  });
+  return cards?.join('; ');
 }
 
 function describeDevices({ spec, status }: ComputeNode): string | undefined {

@@ -102,11 +102,14 @@ function parseManifest({ snapshot, backup }: Context): z.infer<typeof manifestSc
 function withoutIdentity({ network }: ComputeNodeSpec): Partial<ComputeNodeSpec> {
   // In Bridge mode, a static address needs the fixed pod address that a copy does not get.
   const addressing = network.mode === 'Bridge' ? 'DHCP' : network.addressing;
+  const ofSource = { address: undefined, gateway: undefined, nameservers: undefined, allowedMACs: undefined };
+  // In User mode, a card must have an address.
+  const extra = network.mode === 'User' ? undefined : network.extra?.map(({ attachment }) => ({ attachment }));
   return {
     uuid: undefined,
     hostname: undefined,
     podLabels: undefined,
-    network: { ...network, addressing, mac: undefined, podAnnotations: undefined },
+    network: { ...network, ...ofSource, extra, addressing, mac: undefined, podAnnotations: undefined },
   };
 }
 
@@ -173,6 +176,12 @@ function listWarnings(
     .map(
       ({ name }) =>
         `The data disk ${name} is left out, because the backup does not have it. To attach a disk, add it to spec.dataDisks`,
+    );
+  const countAddresses = ({ network }: ComputeNodeSpec): number =>
+    [network, ...(network.extra ?? [])].filter(({ address }) => address).length;
+  if (countAddresses(spec) < countAddresses(original))
+    warnings.push(
+      'The copy gets no static address, and cloud-init switches its cards to DHCP. Windows, and a guest that was configured by hand, may keep the address of the original: change that on the console',
     );
   if (original.cdrom !== undefined) warnings.push('spec.cdrom is left out, because a backup does not have the CD');
   if (storageClass !== undefined && claims.length === 0 && spec.root.storage === 'NodeLocal')

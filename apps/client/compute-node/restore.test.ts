@@ -34,6 +34,24 @@ test.each([
   expect(vm.metadata.labels).toEqual({ tier: 'db' });
 });
 
+test('the VM returns with its static addresses, and a copy gets only its networks', () => {
+  const storage = { attachment: 'storage', address: '198.51.100.9/24', mac: '02:00:00:00:00:02' };
+  const first = { mode: 'Attached', attachment: 'lan' };
+  const settings = {
+    address: '203.0.113.9/24',
+    gateway: '203.0.113.1',
+    nameservers: ['203.0.113.1'],
+    allowedMACs: ['00:00:5e:00:01:07'],
+  };
+  const network = { ...first, ...settings, extra: [storage] };
+  const [same, copy] = [{}, { name: 'copy' }].map((request) =>
+    buildRestoreObjects(snapshotOf({ network }, []), { ...REQUEST, ...request }),
+  );
+  expect(same).toMatchObject({ vm: { spec: { network } }, warnings: [] });
+  expect(copy?.vm.spec.network).toEqual({ ...first, addressing: 'DHCP', extra: [{ attachment: 'storage' }] });
+  expect(copy?.warnings).toEqual([expect.stringContaining('may keep the address of the original')]);
+});
+
 test('a backup that was taken after a recovery restores the claim that the spec names', () => {
   const status = {
     placement: { machine: { dataDisks: [{ name: 'logs', claimName: 'recovered' }] } },

@@ -35,6 +35,12 @@ function findImmutableChanges(before: unknown, after: unknown, schema: Structura
         : rule.startsWith('self == oldSelf');
     return isBroken ? [`${path}${fieldPath}: ${message}`] : [];
   });
+  const { items, 'x-kubernetes-list-map-keys': keys } = schema;
+  if (items && keys && Array.isArray(before) && Array.isArray(after)) {
+    const findOld = (item: unknown): unknown =>
+      before.find((old) => keys.every((key) => fieldsOf(old)[key] === fieldsOf(item)[key]));
+    return [...own, ...after.flatMap((item, at) => findImmutableChanges(findOld(item), item, items, `${path}[${at}]`))];
+  }
   if (!isFields(before) || !isFields(after)) return own;
   const inner = Object.entries(schema.properties ?? {}).flatMap(([key, child]) =>
     findImmutableChanges(before[key], after[key], child, `${path}.${key}`),

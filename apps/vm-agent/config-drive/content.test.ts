@@ -34,3 +34,14 @@ test('only a drive with a password differs each time, so that its checksum confi
   expect(metaData('secret').admin_pass).toBe('secret');
   expect(metaData('secret')).not.toEqual(metaData('secret'));
 });
+
+test('one card has the network files of 0.9, and only Windows gets its MTU beside DHCP', () => {
+  const network = { mac: '02:00:00:00:00:01', addressing: 'DHCP', mtu: 1400 } as const;
+  const [versioned, legacy] = driveContent({ config: CONFIG, network });
+  expect(versioned!.files['network_data.json']).toBe(
+    '{"links":[{"id":"interface0","type":"phy","ethernet_mac_address":"02:00:00:00:00:01"}],"networks":[{"id":"network0","link":"interface0","network_id":"u","type":"ipv4_dhcp"}],"services":[]}',
+  );
+  expect(legacy!.files['0000']).toBe('auto lo\niface lo inet loopback\n\nauto eth0\niface eth0 inet dhcp\n');
+  const [windows] = driveContent({ config: CONFIG, network, isWindows: true });
+  expect(JSON.parse(String(windows!.files['network_data.json'])).links[0].mtu).toBe(1400);
+});

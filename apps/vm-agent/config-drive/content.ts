@@ -7,7 +7,9 @@ import type { GuestInterface } from '../network/guest-network.ts';
 export interface DriveInput {
   config: GuestConfig;
   userData?: Buffer;
-  network: GuestInterface;
+  network: GuestInterface & { extra?: GuestInterface[] };
+  /** Windows takes no MTU from DHCP. */
+  isWindows?: boolean;
 }
 
 /** Files by name, and the directories that each have a copy of them. */
@@ -31,17 +33,18 @@ const VERSIONS = [
   'latest',
 ];
 
-export function driveContent({ config, userData, network }: DriveInput): FileSet[] {
+export function driveContent({ config, userData, network, isWindows = false }: DriveInput): FileSet[] {
+  const cards = [network, ...(network.extra ?? [])];
   const files = {
     'meta_data.json': JSON.stringify(metaData(config)),
-    'network_data.json': JSON.stringify(networkData(network, config.uuid)),
+    'network_data.json': JSON.stringify(networkData(cards, config.uuid, isWindows)),
     'vendor_data.json': '{}',
     'vendor_data2.json': '{}',
     ...(userData && { user_data: userData }),
   };
   return [
     { directories: VERSIONS.map((version) => `${ROOT_DIRECTORY}/${version}`), files },
-    { directories: [`${ROOT_DIRECTORY}/content`], files: { '0000': interfacesFile(network) } },
+    { directories: [`${ROOT_DIRECTORY}/content`], files: { '0000': interfacesFile(cards) } },
   ];
 }
 
@@ -64,18 +67,30 @@ function metaData(config: GuestConfig): object {
   };
 }
 
-// The guest's interface in the formats of an OpenStack config drive. cloud-init applies them only at the first boot, so
-// with DHCP they contain nothing that depends on the pod.
+// The guest's interfaces in the formats of an OpenStack config drive. cloud-init applies them only at the first boot, so
+// with DHCP they contain nothing that depends on the pod, except the MTU for Windows.
 
 /** The content of network_data.json. */
-function networkData({ mac, addressing, addresses }: GuestInterface, networkId: string): object {
-  const link = { id: 'interface0', type: 'phy', ethernet_mac_address: mac };
-  const network = { id: 'network0', link: link.id, network_id: networkId };
-  if (addressing === 'DHCP' || !addresses)
-    return { links: [link], networks: [{ ...network, type: 'ipv4_dhcp' }], services: [] };
+function networkData(cards: GuestInterface[], networkId: string, isWindows: boolean): object {
+  const links = cards.map(({ mac, addressing, addresses, mtu = addresses?.mtu }, index) => ({
+    id: `interface${index}`,
+    type: 'phy',
+    ethernet_mac_address: mac,
+    ...((isWindows || addressing === 'Static') && { mtu }),
+  }));
+  const networks = cards.map((card, index) => ({
+    id: `network${index}`,
+    link: `interface${index}`,
+    network_id: networkId,
+    ...networkSettings(card),
+  }));
+  return { links, networks, services: networks.flatMap(({ services = [] }) => services) };
+}
+
+function networkSettings({ addressing, addresses }: GuestInterface): Record<string, unknown> & { services?: object[] } {
+  if (addressing === 'DHCP' || !addresses) return { type: 'ipv4_dhcp' };
   const services = addresses.nameservers.map((address) => ({ type: 'dns', address }));
-  const staticNetwork = {
-    ...network,
+  return {
     type: 'ipv4',
     ip_address: addresses.address,
     netmask: netmaskOf(addresses.prefixLength),
@@ -91,13 +106,15 @@ function networkData({ mac, addressing, addresses }: GuestInterface, networkId: 
     // With ifupdown, cloud-init cannot add a link route to the gateway. This additional key works without one.
     ...(addresses.prefixLength === 32 && { gateway: defaultGateway(addresses.routes) }),
   };
-  return { links: [{ ...link, mtu: addresses.mtu }], networks: [staticNetwork], services };
 }
 
 /** An /etc/network/interfaces file, for images that predate network_data.json. */
-function interfacesFile({ mac, addressing, addresses }: GuestInterface): string {
-  const header = 'auto lo\niface lo inet loopback\n\nauto eth0\n';
-  if (addressing === 'DHCP' || !addresses) return `${header}iface eth0 inet dhcp\n`;
+const interfacesFile = (cards: GuestInterface[]): string =>
+  `auto lo\niface lo inet loopback\n${cards.map(interfaceStanza).join('')}`;
+
+function interfaceStanza({ mac, addressing, addresses }: GuestInterface, index: number): string {
+  const header = `\nauto eth${index}\niface eth${index} inet`;
+  if (addressing === 'DHCP' || !addresses) return `${header} dhcp\n`;
   const settings = {
     'hwaddress ether': mac,
     address: addresses.address,
@@ -108,5 +125,5 @@ function interfacesFile({ mac, addressing, addresses }: GuestInterface): string 
     'dns-search': addresses.searchDomains.join(' '),
   };
   const lines = Object.entries(settings).flatMap(([name, value]) => (value ? [`    ${name} ${value}\n`] : []));
-  return `${header}iface eth0 inet static\n${lines.join('')}`;
+  return `${header} static\n${lines.join('')}`;
 }

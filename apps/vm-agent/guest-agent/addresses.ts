@@ -17,12 +17,12 @@ const addressesOf = (cards: unknown[]): string[] =>
     .filter(isUsable);
 
 /**
- * Those of the VM's card, so that the guest's containers do not keep changing the status. A card without any may be
+ * Those of the VM's cards, so that the guest's containers do not keep changing the status. A card without any may be
  * part of a bridge, so then all count. IPv4 comes first.
  */
-export async function queryAddresses(execute: Execute, mac: string): Promise<string[]> {
+export async function queryAddresses(execute: Execute, ...macs: string[]): Promise<string[]> {
   const cards = itemsOf(await execute('guest-network-get-interfaces'));
-  const own = addressesOf(cards.filter((card) => fieldOf(card, 'hardware-address') === mac));
-  const addresses = [...new Set(own.length > 0 ? own : addressesOf(cards))];
+  const own = macs.map((mac) => addressesOf(cards.filter((card) => fieldOf(card, 'hardware-address') === mac)));
+  const addresses = [...new Set(own.flatMap((each) => (each.length > 0 ? each : addressesOf(cards))))];
   return addresses.toSorted((a, b) => isIP(a) - isIP(b)).slice(0, MAX_ADDRESSES);
 }

@@ -20,7 +20,7 @@ const MAX_VISIT_MS = 120_000;
 export type GuestReport = Pick<PowerStatus, 'guestAddresses' | 'sshKeys'>;
 
 interface GuestAgentInput {
-  definition: Pick<VmDefinition, 'sshKeys'> & { network: { mac: string } };
+  definition: Pick<VmDefinition, 'sshKeys'> & { network: Pick<VmDefinition['network'], 'mac' | 'extra'> };
   isRunning: boolean;
   /** How often qemu has resumed the guest. */
   resumeCount: number;
@@ -138,7 +138,8 @@ export class GuestAgent {
       await port.requireListener();
       await thawIfFrozen({ execute: port.execute, flag, watch: this.#watch }).catch(unlessRefused);
       await this.#checkClock(execute, resumeCount);
-      const guestAddresses = await queryAddresses(execute, definition.network.mac).catch(unlessRefused);
+      const { mac, extra = [] } = definition.network;
+      const guestAddresses = await queryAddresses(execute, mac, ...extra.map((card) => card.mac)).catch(unlessRefused);
       this.#unansweredVisits = 0;
       this.report = { ...this.report, guestAddresses: guestAddresses ?? [] };
       this.report.sshKeys = sshKeys && (await this.#applyKeys(execute, sshKeys));

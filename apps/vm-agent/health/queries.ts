@@ -2,6 +2,7 @@
  * Reads the state of the guest's virtual hardware, which its unprivileged users cannot fake as they can its console.
  * Output that this file does not recognize counts as healthy.
  */
+import { EXTRA_CARD_ID } from '../network/card.ts';
 import type { GuestSigns } from '../power/types.ts';
 import { askMonitor, type Monitor } from '../qemu/qmp.ts';
 
@@ -26,10 +27,10 @@ async function isCpuStopped(qmp: Monitor, cpu: number): Promise<boolean> {
   return /^SPIV.* APIC disabled/m.test(controller) && /^LVT0.* masked/m.test(controller);
 }
 
-/** Neither firmware drives the card, and a driver offers receive buffers only once the interface is up. */
+/** Of the first card. Neither firmware drives the card, and a driver offers receive buffers only once the interface is up. */
 export async function queryNetwork(qmp: Monitor): Promise<GuestSigns['network']> {
   const devices = await qmp.execute<{ name: string; path: string }[]>('x-query-virtio');
-  const path = devices.find(({ name }) => name === 'virtio-net')?.path;
+  const path = devices.find(({ name, path }) => name === 'virtio-net' && !path.includes(EXTRA_CARD_ID))?.path;
   if (path === undefined) return queryE1000(qmp);
   const queue = await qmp.execute<{ 'vring-avail': number }>('x-query-virtio-queue-status', { path, queue: 0 });
   const ring = queue['vring-avail'];
@@ -39,6 +40,7 @@ export async function queryNetwork(qmp: Monitor): Promise<GuestSigns['network']>
 }
 
 interface PciDevice {
+  qdev_id?: string;
   id: { vendor: number; device: number };
   regions: { bar: number; address: number }[];
 }
@@ -51,7 +53,10 @@ const INITIAL_BUFFER_ALLOCATION = 0x0010_0030;
 
 async function queryE1000(qmp: Monitor): Promise<GuestSigns['network']> {
   const buses = await qmp.execute<{ devices: PciDevice[] }[]>('query-pci');
-  const card = buses[0]?.devices.find(({ id }) => id.vendor === E1000.vendor && id.device === E1000.device);
+  const card = buses[0]?.devices.find(
+    ({ id, qdev_id: name }) =>
+      id.vendor === E1000.vendor && id.device === E1000.device && !name?.startsWith(EXTRA_CARD_ID),
+  );
   const address = card?.regions.find(({ bar }) => bar === 0)?.address;
   if (address === undefined) return undefined;
   // The registers have no address until the firmware or a driver enables the card.

@@ -42,6 +42,20 @@ export function subnetOf(address: string, prefixLength: number): string {
 export const defaultGateway = (routes: readonly Route[]): string | undefined =>
   routes.find(({ prefixLength }) => prefixLength === 0)?.gateway;
 
+/**
+ * Repeats the default route as two halves, which win over the default route that another card gets from DHCP. Replies to
+ * the clients of a Service would otherwise leave through that card.
+ */
+export const withPreferredDefault = (routes: readonly Route[]): Route[] =>
+  routes.flatMap((route) =>
+    route.prefixLength === 0
+      ? [
+          route,
+          ...[UNSPECIFIED_ADDRESS, '128.0.0.0'].map((destination) => ({ ...route, destination, prefixLength: 1 })),
+        ]
+      : route,
+  );
+
 /** Where the agent connects to probe a guest in User mode. No other client uses it, unlike 127.0.0.1. */
 export const PROBE_ADDRESS = '127.0.0.2';
 

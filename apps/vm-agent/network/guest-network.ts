@@ -3,27 +3,38 @@ import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { findPortConflict } from '../../../core/compute-node/pod-network.ts';
-import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
-import { type GuestAddresses, PRIVATE_NETWORK, PROBE_ADDRESS, privateAddresses } from './addresses.ts';
-import { readAttachedMtu } from './attached.ts';
+import type { AttachedCard, VmDefinition } from '../../../core/compute-node/protocol.ts';
+import {
+  type GuestAddresses,
+  PRIVATE_NETWORK,
+  PROBE_ADDRESS,
+  privateAddresses,
+  UNSPECIFIED_ADDRESS,
+  withPreferredDefault,
+} from './addresses.ts';
+import { listAttachedCards, readAttachedMtu } from './attached.ts';
 import { GuestConnections } from './connections.ts';
 import { startDhcpServer } from './dhcp-server.ts';
 import { NO_IPV4_MESSAGE, POD_INTERFACE, readPodInterface } from './pod-interface.ts';
 import { readPodDns } from './resolv-conf.ts';
-import { TAP_DEVICE } from './tap.ts';
+import { tapDevice } from './tap.ts';
 
 type Network = VmDefinition['network'];
 
 /** What the config drive says about the interface. */
 export interface GuestInterface extends Pick<Network, 'mac' | 'addressing'> {
-  /** Absent in Attached mode, where the network has its own DHCP server. */
+  /** Absent on an attached network that has its own DHCP server. */
   addresses?: GuestAddresses;
+  mtu?: number;
 }
+
+export type ExtraInterface = GuestInterface & { slot: number; mtu: number };
 
 export interface GuestNetwork extends GuestInterface {
   readonly mtu: number;
-  /** The type and the options of qemu's `-netdev`. Call it once the launcher is ready: it depends on that container's devices. */
-  netdev(): string[];
+  readonly extra: ExtraInterface[];
+  /** The type and the options of a card's `-netdev`. Call it once the launcher is ready: it depends on that container's devices. */
+  readonly netdev: (slot?: number) => string[];
   /** Only in Nat mode. In User mode they end with qemu, and in Attached mode they survive a migration. */
   readonly connections?: GuestConnections;
   /** Only in Bridge and Nat mode. */
@@ -32,7 +43,7 @@ export interface GuestNetwork extends GuestInterface {
   close(): Promise<void>;
 }
 
-type Backend = Omit<GuestNetwork, 'mac' | 'addressing'>;
+type Backend = Omit<GuestNetwork, 'mac' | 'addressing' | 'extra'>;
 
 const USER_MODE_DNS = '192.0.2.3';
 const USER_MODE_MTU = 1500;
@@ -46,29 +57,46 @@ export async function openGuestNetwork(
   if (conflict) throw new Error(conflict);
   const { mode, mac, addressing } = network;
   const probePort = (readinessProbe?.httpGet ?? readinessProbe?.tcpSocket)?.port;
-  const backend = await (mode === 'User' ? openUserNetwork(network, probePort) : openTap(mode, runDirectory));
-  return { mac, addressing, ...backend };
+  const tap = (slot = 0): string[] => tapNetdev(runDirectory, slot);
+  const attached = await Promise.all(listAttachedCards(network).map(readAttachedCard));
+  const extra = attached.filter(({ slot }) => slot > 0);
+  if (mode === 'Attached') return { ...attached[0]!, extra, netdev: tap, close: async () => {} };
+  const backend = await (mode === 'User' ? openUserNetwork(network, probePort) : openTap(network, runDirectory));
+  return { mac, addressing, ...backend, extra, netdev: (slot) => (slot ? tap(slot) : backend.netdev()) };
 }
 
-export const TAP_NETDEV: readonly string[] = [
+async function readAttachedCard(card: AttachedCard): Promise<ExtraInterface> {
+  const { slot, mac, gateway, nameservers = [] } = card;
+  const mtu = await readAttachedMtu(card);
+  const [address, length] = card.address?.split('/') ?? [];
+  if (address === undefined) return { slot, mac, mtu, addressing: 'DHCP' };
+  const routes = gateway === undefined ? [] : [{ destination: UNSPECIFIED_ADDRESS, prefixLength: 0, gateway }];
+  const addresses = { address, prefixLength: Number(length), mtu, routes, nameservers, searchDomains: [] };
+  return { slot, mac, mtu, addressing: 'Static', addresses };
+}
+
+const tapOptions = (slot: number): string[] => [
   'tap',
-  `ifname=${TAP_DEVICE}`,
+  `ifname=${tapDevice(slot)}`,
   'script=no',
   'downscript=no',
   'vnet_hdr=on',
 ];
 
-function tapNetdev(runDirectory: string): string[] {
+export const TAP_NETDEV: readonly string[] = tapOptions(0);
+
+function tapNetdev(runDirectory: string, slot: number): string[] {
   // scripts/launcher.sh creates the file if it can open /dev/vhost-net.
-  return [...TAP_NETDEV, `vhost=${existsSync(join(runDirectory, 'has-vhost-net')) ? 'on' : 'off'}`];
+  return [...tapOptions(slot), `vhost=${existsSync(join(runDirectory, 'has-vhost-net')) ? 'on' : 'off'}`];
 }
 
-async function openTap(mode: Network['mode'], runDirectory: string): Promise<Backend> {
-  const netdev = (): string[] => tapNetdev(runDirectory);
-  if (mode === 'Attached') return { netdev, mtu: await readAttachedMtu(), close: async () => {} };
+async function openTap({ mode, extra = [] }: Network, runDirectory: string): Promise<Backend> {
+  const netdev = (): string[] => tapNetdev(runDirectory, 0);
   const pod = await readPodInterface(mode);
   const { mtu } = pod.addresses;
-  const addresses = { ...(mode === 'Nat' ? privateAddresses(mtu) : pod.addresses), ...(await readPodDns()) };
+  const own = mode === 'Nat' ? privateAddresses(mtu) : pod.addresses;
+  const routes = extra.some(({ address }) => address === undefined) ? withPreferredDefault(own.routes) : own.routes;
+  const addresses = { ...own, routes, ...(await readPodDns()) };
   const stopDhcpServer = await startDhcpServer(addresses);
   const connections = mode === 'Nat' ? await GuestConnections.open(runDirectory) : undefined;
   const close = async (): Promise<void> => void (await Promise.all([stopDhcpServer(), connections?.close()]));

@@ -6,7 +6,7 @@
 import { addressBytes, PRIVATE_NETWORK, type Route, subnetOf } from './addresses.ts';
 import { AGENT_PORTS, arpReplyRule, DHCP_RULE, HAS_HEADER, replaceTable, TCP_OR_UDP } from './nftables.ts';
 import type { PodInterface } from './pod-interface.ts';
-import { NAT_GATEWAY_MAC, TAP_DEVICE } from './tap.ts';
+import { DHCP_SERVER_ADDRESS, NAT_GATEWAY_MAC, TAP_DEVICE } from './tap.ts';
 
 const { guest: GUEST, gateway: GATEWAY, subnet: SUBNET, prefixLength: PREFIX_LENGTH } = PRIVATE_NETWORK;
 
@@ -43,10 +43,14 @@ const inboundChain = ({ name, addresses: { address } }: PodInterface, guestMac: 
 
 const outboundChain = (pod: PodInterface, guestMac: string): string => {
   const { address } = pod.addresses;
+  const answerArp = (wanted: string): string =>
+    `arp operation request ${arpReplyRule({ address: wanted, mac: NAT_GATEWAY_MAC }, { address: GUEST, mac: guestMac })}`;
   return `
   chain outbound {
     type filter hook ingress device ${TAP_DEVICE} priority 0; policy drop;
-    arp operation request ${arpReplyRule({ address: GATEWAY, mac: NAT_GATEWAY_MAC }, { address: GUEST, mac: guestMac })}
+    ${answerArp(GATEWAY)}
+    # cloudbase-init asks the DHCP server at its own address, for which Windows sends ARP.
+    ${answerArp(DHCP_SERVER_ADDRESS)}
     ether type != ip drop
     ${DHCP_RULE}
     ether daddr != ${NAT_GATEWAY_MAC} drop

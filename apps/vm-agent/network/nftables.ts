@@ -14,14 +14,19 @@ export const HAS_HEADER = 'ip frag-off & 0x1fff == 0';
 /** By number, so that the rules do not depend on /etc/protocols. */
 export const TCP_OR_UDP = `${HAS_HEADER} ip protocol { 6, 17 }`;
 
-/** An nft script that replaces any earlier rules in one transaction. */
-export const replaceTable = (...chains: string[]): string => `
-  add table ${TABLE}
-  delete table ${TABLE}
-  table ${TABLE} {
+/** An nft script that replaces any earlier rules of one card in one transaction. */
+export function replaceTableOf(slot: number, chains: string[]): string {
+  const table = slot === 0 ? TABLE : `${TABLE}${slot}`;
+  return `
+  add table ${table}
+  delete table ${table}
+  table ${table} {
     ${chains.join('\n')}
   }
 `;
+}
+
+export const replaceTable = (...chains: string[]): string => replaceTableOf(0, chains);
 
 /**
  * Delivers the guest's DHCP requests to the agent. A renewal comes from the guest's address and is sent to the gateway,

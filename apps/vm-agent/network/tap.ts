@@ -1,6 +1,8 @@
 /** What the init container sets up and the agent uses. The agent may be a later version, so these must not change. */
 
-export const TAP_DEVICE = 'tap0';
+export const tapDevice = (slot: number): string => `tap${slot}`;
+/** That of the first card. */
+export const TAP_DEVICE = tapDevice(0);
 
 /** The address of the TAP device, where the agent serves DHCP. It is never seen outside the pod. */
 export const DHCP_SERVER_ADDRESS = '169.254.67.1';

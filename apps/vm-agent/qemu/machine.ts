@@ -227,8 +227,8 @@ export class Machine {
       const dataDisks = dataDiskArguments(prepared, definition.diskBus);
       const network = await this.openNetwork(definition);
       const configDrive = configDrivePath(run);
-      const drive = { ...readGuestData(secret, definition.sshKeys), network };
       const isWindows = definition.guestOS === 'Windows';
+      const drive = { ...readGuestData(secret, definition.sshKeys), network, isWindows };
       this.configDriveSha256 = await writeConfigDrive(configDrive, drive, isWindows ? undefined : definition.diskBus);
       const cdrom = definition.cdrom && { path: this.cdrom.path, bootFirst: history.boot?.isCdFirst };
       const machine = machineArguments({
@@ -239,8 +239,8 @@ export class Machine {
         useDirectIo: supportsDirectIo(disk),
         configDrive,
         networkArguments: networkArguments(
-          network.netdev(),
-          newCard(network.mac, network.mtu, definition.network.model),
+          network.netdev,
+          newCard(network.mac, network.mtu, definition.network.model, network.extra),
         ),
       });
       const vnc = this.launcher.hasVnc() ? [...vncArguments(run), ...(isWindows ? [] : ['-device', TABLET])] : [];

@@ -104,15 +104,28 @@ test('an offer keeps only known fields', () => {
 });
 
 test('a new guest has no queue reset, and a guest of 0.3 keeps it on the target', () => {
-  const own = networkArguments(['user'], newCard(COMMON.mac, COMMON.mtu));
+  const own = networkArguments(() => ['user'], newCard(COMMON.mac, COMMON.mtu));
   const cardFor = (isQueueResetOff?: boolean) =>
-    networkArguments(['user'], parseOffer(offerWith({ isQueueResetOff })).live!.hardware).at(-1);
+    networkArguments(() => ['user'], parseOffer(offerWith({ isQueueResetOff })).live!.hardware).at(-1);
   expect(cardFor(readHardware(own).isQueueResetOff)).toBe(`${CARD[1]},queue_reset=off`);
   expect(cardFor(readHardware(CARD).isQueueResetOff)).toBe(CARD[1]);
 });
 
+test.each([undefined, 'E1000'] as const)('the target repeats the extra cards of the model %s', (model) => {
+  const extraCards = [
+    { slot: 1, mac: '06:00:00:00:00:01', mtu: 9000 },
+    { slot: 3, mac: '06:00:00:00:00:03', mtu: 1400 },
+  ];
+  const netdev = (slot: number) => ['tap', `ifname=tap${slot}`];
+  const cards = networkArguments(netdev, newCard(COMMON.mac, 1400, model, extraCards));
+  const { hardware } = parseOffer(offerWith(readHardware(machineArguments({ ...INPUT, networkArguments: cards }))))
+    .live!;
+  expect(hardware).toMatchObject({ mac: COMMON.mac, mtu: 1400, extraCards });
+  expect(networkArguments(netdev, hardware)).toEqual(cards);
+});
+
 test('the target repeats the SATA disks and the e1000 of a guest, whose MTU is known', () => {
-  const card = networkArguments(['user'], newCard(COMMON.mac, 1400, 'E1000'));
+  const card = networkArguments(() => ['user'], newCard(COMMON.mac, 1400, 'E1000'));
   const source = machineArguments({
     ...INPUT,
     definition: { ...INPUT.definition, diskBus: 'SATA' },
@@ -120,7 +133,7 @@ test('the target repeats the SATA disks and the e1000 of a guest, whose MTU is k
   });
   const { hardware } = parseOffer(offerWith(readHardware(source))).live!;
   expect(hardware).toMatchObject({ diskBus: 'SATA', networkModel: 'E1000', mtu: 1400 });
-  const target = { ...INPUT, definition: hardware, networkArguments: networkArguments(['user'], hardware) };
+  const target = { ...INPUT, definition: hardware, networkArguments: networkArguments(() => ['user'], hardware) };
   expect(machineArguments(target)).toEqual(source);
 });
 

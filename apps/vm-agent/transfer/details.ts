@@ -102,6 +102,7 @@ const texts = check((value) => Array.isArray(value) && value.every(isText));
 const flag = oneOf(true, false);
 const port = upTo(65_535);
 const publicKey = matching(/^[\w-]{43}$/);
+const CARD = { mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i), mtu: port };
 
 const OFFER = object({
   publicKey,
@@ -149,8 +150,8 @@ const OFFER = object({
         videoMemoryMiB: oneOf(4, 16),
         hasCdromDrive: optional(flag),
         hasSerialNumber: optional(flag),
-        mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
-        mtu: port,
+        ...CARD,
+        extraCards: optional(listOf(object({ slot: oneOf(1, 2, 3), ...CARD }))),
         isQueueResetOff: flag,
         networkModel: optional(oneOf('E1000')),
         diskBus: optional(oneOf('SATA')),

@@ -23,5 +23,6 @@ export function originOf(vm: ComputeNode): DiskOrigin {
     image: usesExistingDisk(vm) ? found.image : identifyImage(vm.spec.image),
     period: activeRestore(vm) === undefined ? lineageOf(vm)[0]?.id : undefined,
     networkMode: networkModeOf(vm) === 'Nat' ? 'Nat' : undefined,
+    addresses: vm.status?.initialAddresses,
   };
 }

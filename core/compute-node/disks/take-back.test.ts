@@ -71,6 +71,13 @@ test.each<[string, EarlierDisk[], object | undefined, string?]>([
   expect(chooseKeptDisk(vmWith(choice), disks)).toEqual(expected);
 });
 
+test('a new VM does not take a disk whose guest has another static address', () => {
+  const vm = vmWith(undefined, { network: { mode: 'Attached', attachment: 'lan', address: '203.0.113.9/24' } });
+  const diskWith = (address: string) => [kept('a', {}, { addresses: [`lan=${address}`] })];
+  expect(chooseKeptDisk(vm, diskWith('203.0.113.9'))).toMatchObject({ name: 'a' });
+  expect(chooseKeptDisk(vm, diskWith('203.0.113.8'))).toEqual(asks('another address than spec.network.address'));
+});
+
 test('a new VM waits for a report that is due, and does not take the disk of another UUID', () => {
   expect(chooseKeptDisk(vmWith(), [], 'Node n')).toEqual(waits('Node n has not reported'));
   expect(chooseKeptDisk(vmWith(undefined, { uuid: UUID.replace('1', '2') }), [kept('a')])).toEqual(asks('spec.uuid'));

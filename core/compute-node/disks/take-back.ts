@@ -1,10 +1,12 @@
 /** Decides whether a new VM takes a disk that an earlier VM of its name has left, gets a new one, or waits. */
+
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateList } from '../../util/truncate.ts';
 import { requestedStorageOf } from '../defaults.ts';
 import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
+import { hasOtherAddress } from '../static-addresses.ts';
 import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
 import { isMover } from './mover.ts';
 import { identifyImage } from './owner.ts';
@@ -102,6 +104,7 @@ function explainDifference(vm: ComputeNode, { disk }: EarlierDisk): string | und
   if ((requestedStorageOf(vm) ?? storage) !== storage) return `has the storage ${storage}, unlike spec.root`;
   if ((vm.spec.root.storageClassName ?? disk?.storageClass) !== disk?.storageClass)
     return 'has another StorageClass than spec.root.storageClassName';
+  if (hasOtherAddress(vm, disk?.owner?.addresses)) return 'has a guest with another address than spec.network.address';
   return (vm.spec.uuid ?? uuid) === uuid ? undefined : 'has another UUID than spec.uuid';
 }
 

@@ -3,12 +3,14 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
-import { DATA_FILES_PROTOCOL } from '../agent-protocol.ts';
+import { CARDS_PROTOCOL, DATA_FILES_PROTOCOL } from '../agent-protocol.ts';
+import { hasCardSettings } from '../cards.ts';
 import { networkModeOf } from '../defaults.ts';
 import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { DISK_REJECTIONS } from '../disks/disk.ts';
-import { usesTap } from '../pod-network.ts';
+import { hasAnyTap } from '../pod-network.ts';
 import { wantedNodeOf } from '../restore/overrides.ts';
+import { ADDRESS_IN_USE } from '../static-addresses.ts';
 import { findCpuProblem } from './cpu.ts';
 import { type NodeRejection, withNodeFailure } from './messages.ts';
 import type { ClusterInventory, NodeInventory } from './types.ts';
@@ -17,6 +19,7 @@ import type { ClusterInventory, NodeInventory } from './types.ts';
 export const CLUSTER_REJECTIONS = [
   'NoCapacity',
   ...DISK_REJECTIONS,
+  ADDRESS_IN_USE,
   'NoNodes',
   'Unreachable',
   'Cordoned',
@@ -68,9 +71,10 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!matchesLabelSelector({ matchLabels: nodeSelector }, node.labels)) return 'nodeSelector';
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
-  if (node.bridgeError !== undefined && usesTap({ mode: networkModeOf(vm) })) return 'bridge';
+  if (node.bridgeError !== undefined && hasAnyTap({ ...vm.spec.network, mode: networkModeOf(vm) })) return 'bridge';
   const hasDataFiles = listBesideRoot(vm.spec).length > 0 || vm.status?.dataDiskFiles !== undefined;
   if (hasDataFiles && (node.protocol ?? 0) < DATA_FILES_PROTOCOL) return 'oldAgent';
+  if (hasCardSettings(vm.spec) && (node.protocol ?? 0) < CARDS_PROTOCOL) return 'oldAgentForCards';
   return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
 

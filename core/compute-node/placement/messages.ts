@@ -14,6 +14,7 @@ const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
   taint: 'had a taint that is not in spec.placement.tolerations',
   bridge: 'passed the node check only for spec.network.mode User',
   oldAgent: 'had a node agent that is too old for a data disk with sizeGiB',
+  oldAgentForCards: 'had a node agent that is too old for address, allowedMACs and extra in spec.network',
   cpuModel: 'could not run spec.cpuModel',
   otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
   migrations: 'had too many moves under way',

@@ -3,6 +3,7 @@
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import { truncateText } from '../../util/truncate.ts';
+import { toMachineCards } from '../cards.ts';
 import { toMachineCdrom } from '../cdrom.ts';
 import { chooseRootStorage, networkModeOf } from '../defaults.ts';
 import { DISK_REJECTIONS, type FindHolder, indexHolders } from '../disks/disk.ts';
@@ -10,6 +11,7 @@ import { resolveDisks } from '../disks/resolve.ts';
 import { emulatedDevicesOf } from '../emulated-devices.ts';
 import { DISK_ONLY_SIZE } from '../migration/disk-only.ts';
 import { podMemoryMiB } from '../overhead.ts';
+import { ADDRESS_IN_USE, findAddressConflict } from '../static-addresses.ts';
 import { type ClusterFit, compareNames, fitCluster } from './cluster-fit.ts';
 import { CLUSTER_REJECTIONS, type ClusterRejection, filterCluster, filterForBackup } from './filters.ts';
 import type { Amount } from './load.ts';
@@ -52,9 +54,9 @@ export function place(input: PlacementInput): PlacementResult {
     const rootStorage = chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass());
     return { candidates, allocation: toAllocation(input, selected, request), diskOwner: disks.owner, rootStorage };
   }
-  const diskReason = DISK_REJECTIONS.find((reason) => reason === rejected[0]?.reason);
+  const ownReason = ([...DISK_REJECTIONS, ADDRESS_IN_USE] as const).find((reason) => reason === rejected[0]?.reason);
   const hasMatch = rejected.some(({ reason }) => reason === 'NoCapacity' || reason === 'NoNodes');
-  const reason = diskReason ?? (hasMatch ? 'NoCapacity' : 'NoMatchingCluster');
+  const reason = ownReason ?? (hasMatch ? 'NoCapacity' : 'NoMatchingCluster');
   return { candidates, reason, message: explainFailure(vm, rejected) };
 }
 
@@ -76,6 +78,7 @@ function prepareFit(
     const disks =
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
+      findAddressConflict(vm, cluster, others) ??
       resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined, keptDisk: input.keptDisk });
     if ('reason' in disks) return disks;
     if (vm.status?.placement === undefined && !chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass()))
@@ -141,6 +144,7 @@ function toAllocation(
     machine: {
       ...resources,
       ...emulatedDevicesOf(vm.spec),
+      ...toMachineCards(vm),
       cpuModel,
       networkMode: networkModeOf(vm),
       dataDisks,

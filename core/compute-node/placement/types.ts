@@ -110,5 +110,5 @@ export interface PlacementInput {
 /** `message` names the spec field that could not be satisfied. */
 export type PlacementResult = { candidates: Candidate[] } & (
   | { allocation: Allocation; diskOwner?: DiskOwner; rootStorage?: RootStorage }
-  | { reason: 'NoCapacity' | 'NoMatchingCluster' | DiskRejection['reason']; message: string }
+  | { reason: 'NoCapacity' | 'NoMatchingCluster' | 'AddressInUse' | DiskRejection['reason']; message: string }
 );

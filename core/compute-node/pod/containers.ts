@@ -11,7 +11,7 @@ import {
   PREPARE_CONTAINER,
   VM_CONTAINER,
 } from '../names.ts';
-import { NETWORK_INIT_CAPABILITIES, usesTap } from '../pod-network.ts';
+import { hasAnyTap, NETWORK_INIT_CAPABILITIES } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { AGENT_IMAGE_VARIABLE, cdromDirectoryName } from './layout.ts';
 import { qemuProbe } from './probes.ts';
@@ -39,7 +39,7 @@ export function initContainers(input: ContainerInput): Container[] {
       : []),
   ];
   return [
-    ...(isNodeLocal || copies.length > 0 || usesTap(definition.network) ? [prepareContainer(input)] : []),
+    ...(isNodeLocal || copies.length > 0 || hasAnyTap(definition.network) ? [prepareContainer(input)] : []),
     ...copies,
     agentContainer(input),
   ];
@@ -52,7 +52,7 @@ export function initContainers(input: ContainerInput): Container[] {
  * have registered, and fails a pod in which a container that is not running has requested a device.
  */
 function prepareContainer({ runtime, resources, definition, isNodeLocal }: ContainerInput): Container {
-  const hasTap = usesTap(definition.network);
+  const hasTap = hasAnyTap(definition.network);
   const capabilities = [...(isNodeLocal ? ['CHOWN', 'FOWNER'] : []), ...(hasTap ? NETWORK_INIT_CAPABILITIES : [])];
   return {
     ...CONTAINER_DEFAULTS,
@@ -108,7 +108,7 @@ function agentContainer({ runtime, resources, definition }: ContainerInput): Con
 }
 
 export function vmContainer({ runtime, resources, definition }: ContainerInput): Container {
-  const needsDevices = usesTap(definition.network) || runtime.accelerator === 'kvm';
+  const needsDevices = hasAnyTap(definition.network) || runtime.accelerator === 'kvm';
   return {
     ...CONTAINER_DEFAULTS,
     name: VM_CONTAINER,

@@ -20,7 +20,7 @@ import {
   NAME_LABEL,
   VM_PRIORITY_CLASS,
 } from '../names.ts';
-import { podSysctls, usesTap } from '../pod-network.ts';
+import { hasAnyTap, podSysctls } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { initContainers, vmContainer } from './containers.ts';
 import { OUTAGE_TAINTS } from './evicting-taints.ts';
@@ -63,7 +63,7 @@ export function renderVmPod({
       labels: { ...mesh.labels, [NAME_LABEL]: vm.metadata.name, [INSTANCE_LABEL]: placement.instanceId },
       annotations: {
         ...vm.spec.network.podAnnotations,
-        ...attachmentAnnotations(vm),
+        ...attachmentAnnotations(vm, definition),
         ...mesh.annotations,
         'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
         'karpenter.sh/do-not-disrupt': 'true',
@@ -90,7 +90,7 @@ export function renderVmPod({
       volumes: [
         ...rootVolumes(root),
         ...dataDiskVolumes(placement.machine?.dataDisks),
-        ...(usesTap(definition.network) ? [TUN_VOLUME] : []),
+        ...(hasAnyTap(definition.network) ? [TUN_VOLUME] : []),
         ...commonVolumes(secretVolume(name)),
       ],
     },

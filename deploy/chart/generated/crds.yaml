@@ -7382,7 +7382,7 @@ spec:
                 network:
                   default:
                     addressing: DHCP
-                  description: The network interface. Immutable, except for `model`, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.
+                  description: The network cards. Immutable, except for `model`, `allowedMACs` and which cards `extra` has, and that with DHCP `mode` can change between `Bridge` and `Nat`. A change applies at the next start or restart.
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.attachment) == (has(self.mode) && self.mode == 'Attached')
@@ -7390,7 +7390,7 @@ spec:
                       reason: FieldValueInvalid
                       fieldPath: .attachment
                     - rule: "!has(self.mode) || self.mode != 'Attached' || self.addressing == 'DHCP'"
-                      message: In mode Attached, the guest gets its address from the network's DHCP server or from its user data.
+                      message: In mode Attached, leave this at DHCP. For a static address, set the field address.
                       reason: FieldValueInvalid
                       fieldPath: .addressing
                     - rule: "!has(self.mode) || self.mode != 'Attached' || !has(self.ports)"
@@ -7401,6 +7401,46 @@ spec:
                       message: The field podAnnotations does not apply to mode Attached, in which the guest does not use the pod's address.
                       reason: FieldValueInvalid
                       fieldPath: .podAnnotations
+                    - rule: "!has(self.address) || [(self.address).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 5 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, n[0] > 0 && n[0] != 127 && n[0] < 224 && (s < 4 || ((n[0]*16777216+n[1]*65536+n[2]*256+n[3])+1)%s > 1)))"
+                      message: "The address must be that of a host: not a network, broadcast, loopback or multicast address."
+                      reason: FieldValueInvalid
+                      fieldPath: .address
+                    - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && v[0]/s == v[1]/s && (s < 4 || (v[1]+1)%s > 1))))"
+                      message: The gateway requires an address, and must be another host in its subnet.
+                      reason: FieldValueInvalid
+                      fieldPath: .gateway
+                    - rule: "!has(self.nameservers) || has(self.address)"
+                      message: The field nameservers requires an address.
+                      reason: FieldValueInvalid
+                      fieldPath: .nameservers
+                    - rule: "!has(self.address) || has(self.mode) && self.mode == 'Attached'"
+                      message: The field address requires mode Attached. In another mode, set it on a card in extra.
+                      reason: FieldValueInvalid
+                      fieldPath: .address
+                    - rule: "!has(self.allowedMACs) || has(self.mode) && self.mode == 'Attached'"
+                      message: The field allowedMACs requires mode Attached. In another mode, set it on a card in extra.
+                      reason: FieldValueInvalid
+                      fieldPath: .allowedMACs
+                    - rule: "!has(self.extra) || self.extra.all(c, !has(c.attachment) || !(has(self.attachment) && self.attachment == c.attachment) && self.extra.exists_one(d, has(d.attachment) && d.attachment == c.attachment))"
+                      message: Two cards cannot have the same attachment.
+                      reason: FieldValueInvalid
+                      fieldPath: .extra
+                    - rule: "!has(self.extra) || self.extra.all(c, !has(c.mac) || !(has(self.mac) && self.mac == c.mac) && self.extra.exists_one(d, has(d.mac) && d.mac == c.mac))"
+                      message: Two cards cannot have the same mac.
+                      reason: FieldValueInvalid
+                      fieldPath: .extra
+                    - rule: "!has(self.extra) || self.extra.all(c, !has(c.gateway) || has(self.mode) && self.mode == 'Attached')"
+                      message: A gateway requires mode Attached. It would take the replies to the clients of Services away from the first card.
+                      reason: FieldValueInvalid
+                      fieldPath: .extra
+                    - rule: "!has(self.extra) || self.extra.all(c, !has(c.gateway) || !has(self.gateway) && self.extra.exists_one(d, has(d.gateway)))"
+                      message: Only one card can have a gateway.
+                      reason: FieldValueInvalid
+                      fieldPath: .extra
+                    - rule: "!has(self.extra) || self.extra.all(c, has(c.address) || !has(self.mode) || self.mode != 'User')"
+                      message: In mode User each card needs an address. A gateway from DHCP would take the replies to the clients of Services.
+                      reason: FieldValueInvalid
+                      fieldPath: .extra
                     - rule: "has(self.attachment) ? has(oldSelf.attachment) && self.attachment == oldSelf.attachment : !has(oldSelf.attachment)"
                       message: The field attachment is immutable.
                       reason: FieldValueInvalid
@@ -7409,6 +7449,18 @@ spec:
                       message: The field addressing is immutable.
                       reason: FieldValueInvalid
                       fieldPath: .addressing
+                    - rule: "has(self.address) ? has(oldSelf.address) && self.address == oldSelf.address : !has(oldSelf.address)"
+                      message: The field address is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .address
+                    - rule: "has(self.gateway) ? has(oldSelf.gateway) && self.gateway == oldSelf.gateway : !has(oldSelf.gateway)"
+                      message: The field gateway is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .gateway
+                    - rule: "has(self.nameservers) ? has(oldSelf.nameservers) && self.nameservers == oldSelf.nameservers : !has(oldSelf.nameservers)"
+                      message: The field nameservers is immutable.
+                      reason: FieldValueInvalid
+                      fieldPath: .nameservers
                     - rule: "has(self.ports) ? has(oldSelf.ports) && self.ports == oldSelf.ports : !has(oldSelf.ports)"
                       message: The field ports is immutable.
                       reason: FieldValueInvalid
@@ -7455,6 +7507,139 @@ spec:
                         - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
                           message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
                           reason: FieldValueInvalid
+                    address:
+                      description: A static address on the attached network, such as `203.0.113.9/24`. Defaults to that network's DHCP.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])/([1-9]|[12][0-9]|3[0-2])$')
+                          message: The value must be an IPv4 address with a prefix length, such as 203.0.113.9/24.
+                          reason: FieldValueInvalid
+                    gateway:
+                      description: With `address`, the default gateway. Only in Attached mode, and on one card.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')
+                          message: The value must be an IPv4 address.
+                          reason: FieldValueInvalid
+                    nameservers:
+                      description: With `address`, the DNS servers.
+                      maxItems: 3
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 64
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')
+                            message: The value must be an IPv4 address.
+                            reason: FieldValueInvalid
+                    allowedMACs:
+                      description: Further MAC addresses that the guest may use on the attached network.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 17
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
+                            message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
+                            reason: FieldValueInvalid
+                    extra:
+                      description: Further cards, each on an attached network of its own.
+                      maxItems: 3
+                      type: array
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - attachment
+                      items:
+                        type: object
+                        required:
+                          - attachment
+                        x-kubernetes-validations:
+                          - rule: "!has(self.address) || [(self.address).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 5 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, n[0] > 0 && n[0] != 127 && n[0] < 224 && (s < 4 || ((n[0]*16777216+n[1]*65536+n[2]*256+n[3])+1)%s > 1)))"
+                            message: "The address must be that of a host: not a network, broadcast, loopback or multicast address."
+                            reason: FieldValueInvalid
+                            fieldPath: .address
+                          - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && v[0]/s == v[1]/s && (s < 4 || (v[1]+1)%s > 1))))"
+                            message: The gateway requires an address, and must be another host in its subnet.
+                            reason: FieldValueInvalid
+                            fieldPath: .gateway
+                          - rule: "!has(self.nameservers) || has(self.address)"
+                            message: The field nameservers requires an address.
+                            reason: FieldValueInvalid
+                            fieldPath: .nameservers
+                          - rule: "has(self.mac) ? has(oldSelf.mac) && self.mac == oldSelf.mac : !has(oldSelf.mac)"
+                            message: The field mac is immutable.
+                            reason: FieldValueInvalid
+                            fieldPath: .mac
+                          - rule: "has(self.address) ? has(oldSelf.address) && self.address == oldSelf.address : !has(oldSelf.address)"
+                            message: The field address is immutable.
+                            reason: FieldValueInvalid
+                            fieldPath: .address
+                          - rule: "has(self.gateway) ? has(oldSelf.gateway) && self.gateway == oldSelf.gateway : !has(oldSelf.gateway)"
+                            message: The field gateway is immutable.
+                            reason: FieldValueInvalid
+                            fieldPath: .gateway
+                          - rule: "has(self.nameservers) ? has(oldSelf.nameservers) && self.nameservers == oldSelf.nameservers : !has(oldSelf.nameservers)"
+                            message: The field nameservers is immutable.
+                            reason: FieldValueInvalid
+                            fieldPath: .nameservers
+                        properties:
+                          attachment:
+                            type: string
+                            maxLength: 253
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                message: The name must contain only lower case letters, digits, - and dots.
+                                reason: FieldValueInvalid
+                            description: The name of a NetworkAttachmentDefinition in the namespace of the VM's pod.
+                          mac:
+                            description: MAC address of the card. Defaults to a generated one.
+                            type: string
+                            maxLength: 17
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
+                                message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
+                                reason: FieldValueInvalid
+                          address:
+                            description: A static address on the attached network, such as `203.0.113.9/24`. Defaults to that network's DHCP.
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])/([1-9]|[12][0-9]|3[0-2])$')
+                                message: The value must be an IPv4 address with a prefix length, such as 203.0.113.9/24.
+                                reason: FieldValueInvalid
+                          gateway:
+                            description: With `address`, the default gateway. Only in Attached mode, and on one card.
+                            type: string
+                            maxLength: 64
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')
+                                message: The value must be an IPv4 address.
+                                reason: FieldValueInvalid
+                          nameservers:
+                            description: With `address`, the DNS servers.
+                            maxItems: 3
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 64
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')
+                                  message: The value must be an IPv4 address.
+                                  reason: FieldValueInvalid
+                          allowedMACs:
+                            description: Further MAC addresses that the guest may use on the attached network.
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 17
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$')
+                                  message: The address must be a lower case unicast MAC address, such as fa:16:3e:00:00:01.
+                                  reason: FieldValueInvalid
                     ports:
                       description: Ports forwarded to the guest in User mode. Bridge and Nat mode need no list.
                       maxItems: 64
@@ -7991,9 +8176,16 @@ spec:
                   type: string
                   maxLength: 253
                 address:
-                  description: "IP address at which the guest is reached: that of its pod. Absent in Attached mode."
+                  description: "IP address at which the guest is reached: that of its pod, or in Attached mode its static one."
                   type: string
                   maxLength: 253
+                initialAddresses:
+                  description: The static addresses that the guest got at its first boot, as `attachment=address`.
+                  maxItems: 4
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 269
                 guestAddresses:
                   description: The IP addresses that the guest claims to have. Absent unless it runs qemu-guest-agent.
                   maxItems: 16
@@ -8361,6 +8553,59 @@ spec:
                           enum:
                             - Virtio
                             - E1000
+                        allowedMACs:
+                          description: Those of the first card.
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
+                        extraCards:
+                          description: The extra cards.
+                          maxItems: 3
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - slot
+                              - attachment
+                            properties:
+                              slot:
+                                type: integer
+                                description: Gives its PCI slot.
+                                minimum: 1
+                                maximum: 3
+                                format: int32
+                              attachment:
+                                type: string
+                                maxLength: 253
+                                description: Its network.
+                              mac:
+                                description: Its MAC address, unless that is generated.
+                                type: string
+                                maxLength: 253
+                              address:
+                                description: Its static address.
+                                type: string
+                                maxLength: 253
+                              gateway:
+                                description: Its gateway.
+                                type: string
+                                maxLength: 253
+                              nameservers:
+                                description: Its DNS servers.
+                                maxItems: 3
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
+                              allowedMACs:
+                                description: Its further MAC addresses.
+                                maxItems: 16
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
                         diskBus:
                           description: The bus of the disks. Absent for `Virtio`.
                           type: string
@@ -8594,6 +8839,50 @@ spec:
                           enum:
                             - Virtio
                             - E1000
+                        allowedMACs:
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
+                        extraCards:
+                          maxItems: 3
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - slot
+                              - attachment
+                            properties:
+                              slot:
+                                type: integer
+                                minimum: 1
+                                maximum: 3
+                                format: int32
+                              attachment:
+                                type: string
+                                maxLength: 253
+                              mac:
+                                type: string
+                                maxLength: 253
+                              address:
+                                type: string
+                                maxLength: 253
+                              gateway:
+                                type: string
+                                maxLength: 253
+                              nameservers:
+                                maxItems: 3
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
+                              allowedMACs:
+                                maxItems: 16
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
                         diskBus:
                           type: string
                           enum:
@@ -8800,6 +9089,50 @@ spec:
                           enum:
                             - Virtio
                             - E1000
+                        allowedMACs:
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
+                        extraCards:
+                          maxItems: 3
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - slot
+                              - attachment
+                            properties:
+                              slot:
+                                type: integer
+                                minimum: 1
+                                maximum: 3
+                                format: int32
+                              attachment:
+                                type: string
+                                maxLength: 253
+                              mac:
+                                type: string
+                                maxLength: 253
+                              address:
+                                type: string
+                                maxLength: 253
+                              gateway:
+                                type: string
+                                maxLength: 253
+                              nameservers:
+                                maxItems: 3
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
+                              allowedMACs:
+                                maxItems: 16
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 253
                         diskBus:
                           type: string
                           enum:
@@ -9138,6 +9471,50 @@ spec:
                               enum:
                                 - Virtio
                                 - E1000
+                            allowedMACs:
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 253
+                            extraCards:
+                              maxItems: 3
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - slot
+                                  - attachment
+                                properties:
+                                  slot:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 3
+                                    format: int32
+                                  attachment:
+                                    type: string
+                                    maxLength: 253
+                                  mac:
+                                    type: string
+                                    maxLength: 253
+                                  address:
+                                    type: string
+                                    maxLength: 253
+                                  gateway:
+                                    type: string
+                                    maxLength: 253
+                                  nameservers:
+                                    maxItems: 3
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
+                                  allowedMACs:
+                                    maxItems: 16
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
                             diskBus:
                               type: string
                               enum:
@@ -9343,6 +9720,50 @@ spec:
                               enum:
                                 - Virtio
                                 - E1000
+                            allowedMACs:
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 253
+                            extraCards:
+                              maxItems: 3
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - slot
+                                  - attachment
+                                properties:
+                                  slot:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 3
+                                    format: int32
+                                  attachment:
+                                    type: string
+                                    maxLength: 253
+                                  mac:
+                                    type: string
+                                    maxLength: 253
+                                  address:
+                                    type: string
+                                    maxLength: 253
+                                  gateway:
+                                    type: string
+                                    maxLength: 253
+                                  nameservers:
+                                    maxItems: 3
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
+                                  allowedMACs:
+                                    maxItems: 16
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
                             diskBus:
                               type: string
                               enum:
@@ -9534,6 +9955,13 @@ spec:
                       type: string
                       enum:
                         - Nat
+                    addresses:
+                      description: The `initialAddresses` of its last VM.
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 269
                 activeCopy:
                   description: The backup or restore that is under way. Other backups, restores and migrations wait for it.
                   type: object
@@ -9873,6 +10301,50 @@ spec:
                               enum:
                                 - Virtio
                                 - E1000
+                            allowedMACs:
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 253
+                            extraCards:
+                              maxItems: 3
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - slot
+                                  - attachment
+                                properties:
+                                  slot:
+                                    type: integer
+                                    minimum: 1
+                                    maximum: 3
+                                    format: int32
+                                  attachment:
+                                    type: string
+                                    maxLength: 253
+                                  mac:
+                                    type: string
+                                    maxLength: 253
+                                  address:
+                                    type: string
+                                    maxLength: 253
+                                  gateway:
+                                    type: string
+                                    maxLength: 253
+                                  nameservers:
+                                    maxItems: 3
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
+                                  allowedMACs:
+                                    maxItems: 16
+                                    type: array
+                                    items:
+                                      type: string
+                                      maxLength: 253
                             diskBus:
                               type: string
                               enum:
@@ -10144,6 +10616,50 @@ spec:
                                   enum:
                                     - Virtio
                                     - E1000
+                                allowedMACs:
+                                  maxItems: 16
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 253
+                                extraCards:
+                                  maxItems: 3
+                                  type: array
+                                  items:
+                                    type: object
+                                    required:
+                                      - slot
+                                      - attachment
+                                    properties:
+                                      slot:
+                                        type: integer
+                                        minimum: 1
+                                        maximum: 3
+                                        format: int32
+                                      attachment:
+                                        type: string
+                                        maxLength: 253
+                                      mac:
+                                        type: string
+                                        maxLength: 253
+                                      address:
+                                        type: string
+                                        maxLength: 253
+                                      gateway:
+                                        type: string
+                                        maxLength: 253
+                                      nameservers:
+                                        maxItems: 3
+                                        type: array
+                                        items:
+                                          type: string
+                                          maxLength: 253
+                                      allowedMACs:
+                                        maxItems: 16
+                                        type: array
+                                        items:
+                                          type: string
+                                          maxLength: 253
                                 diskBus:
                                   type: string
                                   enum:

@@ -85,11 +85,31 @@ const ATTACHED = { mode: 'Attached', attachment: 'lan' };
 test.each([
   ['addressing', {}, { addressing: 'Static' }],
   ['attachment', ATTACHED, { attachment: 'other' }],
+  ['address', ATTACHED, { address: '203.0.113.9/24' }],
   ['mac', {}, { mac: '02:00:00:00:00:01' }],
   ['ports', { ports: [{ port: 22 }] }, { ports: [{ port: 22, protocol: 'UDP' }] }],
   ['podAnnotations', { podAnnotations: { a: 'b' } }, { podAnnotations: null }],
 ])('network.%s cannot be changed', async (field, network, patch) => {
   expectRejection(await edit({ network }, { network: patch }), `spec.network.${field}`, 'is immutable');
+});
+
+test('extra cards can come and go, and get other allowedMACs, but no other address', async () => {
+  const [backup, storage] = [
+    { attachment: 'backup' },
+    { attachment: 'storage', address: '198.51.100.0/31', gateway: '198.51.100.1' },
+  ];
+  const before = { network: { ...ATTACHED, extra: [backup, storage] } };
+  const allowedMACs = ['00:00:5e:00:01:07'];
+  const network = {
+    allowedMACs,
+    extra: [
+      { ...storage, allowedMACs },
+      { attachment: 'wan', address: '10.0.0.255/8' },
+    ],
+  };
+  expect(await edit(before, { network })).toMatchObject({ status: 200 });
+  const moved = { network: { extra: [{ ...storage, address: '198.51.100.9/24' }] } };
+  expectRejection(await edit(before, moved), 'spec.network.extra[0].address', 'is immutable');
 });
 
 test('the disk bus and the network card have no default, and can be set and removed', async () => {

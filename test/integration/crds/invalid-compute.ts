@@ -69,6 +69,53 @@ const MACHINE: Row[] = [
   ['pinning without a NUMA policy', 'numa.pinCPUs', true, 'requires policy SingleNode'],
 ];
 
+const lan = { ...attached, address: '203.0.113.9/24' };
+const storage = { attachment: 'storage', address: '198.51.100.9/24' };
+const routed = { ...storage, gateway: '198.51.100.1' };
+const mac = '02:00:00:00:00:01';
+const cards = (name: string, network: object, message: string, subfield: string): Row => [
+  name,
+  'network',
+  network,
+  message,
+  subfield,
+];
+
+const CARDS: Row[] = [
+  ...['203.0.113.9', '203.0.113.9/33', '203.0.113.256/24', '2001:db8::9/64'].map((address) =>
+    cards(`the address ${address}`, { ...lan, address }, 'IPv4 address with a prefix length', '.address'),
+  ),
+  ...['203.0.113.0/24', '203.0.113.127/25', '10.255.255.255/8', '224.0.0.5/24', '127.0.0.2/8'].map((address) =>
+    cards(`the address ${address}`, { ...lan, address }, 'that of a host', '.address'),
+  ),
+  ...['203.0.112.1', '203.0.113.9', '203.0.113.255'].map((gateway) =>
+    cards(`the gateway ${gateway}`, { ...lan, gateway }, 'another host in its subnet', '.gateway'),
+  ),
+  cards('a gateway without an address', { ...attached, gateway: '203.0.113.1' }, 'requires an address', '.gateway'),
+  cards(
+    'name servers without an address',
+    { ...attached, nameservers: ['203.0.113.1'] },
+    'requires an address',
+    '.nameservers',
+  ),
+  cards('a host name as name server', { ...lan, nameservers: ['dns'] }, 'IPv4 address', '.nameservers[0]'),
+  cards('an address in Nat mode', { mode: 'Nat', address: lan.address }, 'requires mode Attached', '.address'),
+  cards('allowed MAC addresses without a mode', { allowedMACs: [mac] }, 'requires mode Attached', '.allowedMACs'),
+  cards('an allowed multicast address', { ...lan, allowedMACs: ['01:00:5e:00:00:01'] }, 'unicast', '.allowedMACs[0]'),
+  cards(
+    "an extra card with its network's address",
+    { extra: [{ ...storage, address: '198.51.100.0/24' }] },
+    'that of a host',
+    '.extra[0].address',
+  ),
+  cards('four extra cards', { extra: ['a', 'b', 'c', 'd'].map((attachment) => ({ attachment })) }, '', '.extra'),
+  cards('two cards on one network', { ...lan, extra: [{ attachment: 'lan' }] }, 'same attachment', '.extra'),
+  cards('two cards with one MAC address', { mac, extra: [{ ...storage, mac }] }, 'same mac', '.extra'),
+  cards('two gateways', { ...lan, gateway: '203.0.113.1', extra: [routed] }, 'Only one card', '.extra'),
+  cards('a gateway beside Nat', { mode: 'Nat', extra: [routed] }, 'clients of Services', '.extra'),
+  cards('DHCP beside User mode', { mode: 'User', extra: [{ attachment: 'lan' }] }, 'needs an address', '.extra'),
+];
+
 const GUEST: Row[] = [
   ['an invalid UUID', 'uuid', '1234', 'lower case UUID'],
   ['a dot in the host name', 'hostname', 'db.example'],
@@ -124,7 +171,7 @@ const toCases = (object: MakeManifest, rows: Row[]): InvalidCase[] =>
   }));
 
 export const INVALID_COMPUTE: InvalidCase[] = [
-  ...toCases(makeComputeNode, [...MACHINE, ...GUEST, ...PLACEMENT]),
+  ...toCases(makeComputeNode, [...MACHINE, ...CARDS, ...GUEST, ...PLACEMENT]),
   {
     name: 'ComputeNode with an empty disk without a size',
     object: makeComputeNode,

@@ -4,11 +4,11 @@ import { QmpClient } from '../../../apps/vm-agent/qemu/qmp.ts';
 import { AGENT_PORT, ATTACHED_INTERFACE } from '../../../core/compute-node/pod-network.ts';
 import type { NetworkModel } from '../../../crds/compute/machine.ts';
 import type { Namespaces } from '../../../tools/devstack/real-nodes/namespaces.ts';
-import { GUEST_MEMORY_MIB } from '../../../tools/devstack/vm/guest.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { BRIDGE, POD_ADDRESS } from './cni-plugins.ts';
 import { attach, EchoConnection, LAN, LAN_PREREQUISITE, LAN_SETUP } from './lan.ts';
+import { monitorOf, movable, waitForStatus } from './monitor.ts';
 import { createPod, GUEST_MAC, httpGet, SERVER_ADDRESS, TEST_POD_PREREQUISITES, type TestPod } from './test-pod.ts';
 
 /** Without `lan`, the network is created on the pod's own node. */
@@ -18,18 +18,6 @@ async function createAttachedPod(config: object = {}, lan?: Namespaces, model?: 
   await attach(lan ?? pod.node, pod.sandbox, config);
   return pod;
 }
-
-const monitorOf = (pod: TestPod): string => join(pod.directory, 'qmp.sock');
-/** Under TCG, qemu 7.2 can corrupt the memory of a migration unless its size is uneven. */
-const movable = (pod: TestPod): string[] => [
-  ...['-m', `${2 * GUEST_MEMORY_MIB * 1024 + 8}k`],
-  ...['-qmp', `unix:${monitorOf(pod)},server=on,wait=off`],
-];
-
-const waitForStatus = (qmp: QmpClient, wanted: string): Promise<unknown> =>
-  eventually(`qemu is ${wanted}`, () => qmp.execute<{ status: string }>('query-status'), {
-    until: ({ status }) => status === wanted,
-  });
 
 describeWith([...TEST_POD_PREREQUISITES, LAN_PREREQUISITE], 'Attached mode', () => {
   it("gives the guest the network's address and MTU, and leaves the pod network to the agent", async () => {

@@ -59,7 +59,8 @@ describeWith(PREREQUISITES, 'the config drive', () => {
   async function readWithCloudInit(input: DriveInput) {
     await writeConfigDrive(drive, input);
     await run('mcopy', ['-s', '-i', drive, '::/openstack', directory]);
-    const args = [join(import.meta.dirname, 'read-config-drive.py'), directory, network.mac];
+    const macs = [input.network, ...(input.network.extra ?? [])].map(({ mac }) => mac);
+    const args = [join(import.meta.dirname, 'read-config-drive.py'), directory, ...macs];
     return JSON.parse(await run(join(debian, 'usr/bin/python3'), args, { env: { PYTHONHOME: join(debian, 'usr') } }));
   }
 
@@ -96,6 +97,29 @@ describeWith(PREREQUISITES, 'the config drive', () => {
       { type: 'nameserver', address: '10.96.0.10' },
     ]);
     expect(read.legacyNetwork[0]).toMatchObject({ name: 'eth0', subnets: [{ ...subnet, gateway: '10.244.0.1' }] });
+  });
+
+  it('gives cloud-init each card, with DHCP or a static address, in both network formats', async () => {
+    const storage = {
+      ...addresses,
+      address: '198.51.100.9',
+      mtu: 9000,
+      routes: [],
+      nameservers: [],
+      searchDomains: [],
+    };
+    const extra = [
+      { mac: '06:00:00:00:00:01', addressing: 'DHCP' } as const,
+      { mac: '06:00:00:00:00:02', addressing: 'Static', addresses: storage } as const,
+    ];
+    const read = await readWithCloudInit({ config, network: { ...network, extra } });
+    const subnet = { type: 'static', address: '198.51.100.9', netmask: '255.255.255.0' };
+    expect(read.network).toMatchObject([
+      { name: 'eth0', mac_address: network.mac, subnets: [{ type: 'dhcp4' }] },
+      { name: 'eth1', mac_address: '06:00:00:00:00:01', subnets: [{ type: 'dhcp4' }] },
+      { name: 'eth2', mac_address: '06:00:00:00:00:02', mtu: 9000, subnets: [{ ...subnet, routes: [] }] },
+    ]);
+    expect(read.legacyNetwork[2]).toMatchObject({ name: 'eth2', subnets: [subnet] });
   });
 
   it('names the gateway of a /32 address, which ifupdown then adds as onlink', async () => {
@@ -155,7 +179,12 @@ describeWith([...PREREQUISITES, pip(neededFor)], "cloudbase-init's reader", () =
   const read = (addressing: 'DHCP' | 'Static') =>
     withScratch(async (scratch) => {
       const drive = join(scratch, 'config.img');
-      await writeConfigDrive(drive, { config: { ...config, password }, network: { ...network, addressing }, userData });
+      await writeConfigDrive(drive, {
+        config: { ...config, password },
+        network: { ...network, addressing },
+        userData,
+        isWindows: true,
+      });
       for (const program of ['mlabel', 'mcopy'])
         writeFileSync(join(scratch, `${program}.exe`), `#!/bin/sh\nexec ${program} "$@"\n`, { mode: 0o755 });
       const args = [join(import.meta.dirname, 'read-with-cloudbase-init.py'), drive, scratch];
@@ -182,7 +211,10 @@ describeWith([...PREREQUISITES, pip(neededFor)], "cloudbase-init's reader", () =
     });
   });
 
-  it('finds no address to set with DHCP', async () => {
-    expect((await read('DHCP')).network).toMatchObject({ links: [{ mac_address: network.mac }], networks: [] });
+  it('finds the MTU, but no address to set, with DHCP', async () => {
+    expect((await read('DHCP')).network).toMatchObject({
+      links: [{ mac_address: network.mac, mtu: 1400 }],
+      networks: [],
+    });
   });
 });

@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { ATTACHED_INTERFACE } from '../../../core/compute-node/pod-network.ts';
+import { attachedInterface } from '../../../core/compute-node/pod-network.ts';
 import type { Prerequisite } from '../../../tools/devstack/prerequisites.ts';
 import type { Namespaces } from '../../../tools/devstack/real-nodes/namespaces.ts';
 import { CNI_PLUGINS } from '../../../tools/devstack/real-nodes/prerequisites.ts';
@@ -29,12 +29,13 @@ export const LAN_SETUP = `
 export async function attach(
   host: Namespaces,
   pod: Namespaces,
-  config: { type?: string } & object = {},
+  config: { type?: string; mtu?: number } & object = {},
+  slot = 0,
 ): Promise<void> {
   const all = { cniVersion: '0.4.0', name: 'lan', type: 'bridge', bridge: LAN.bridge, mtu: LAN.mtu, ...config };
   const variables = [
     ...['CNI_COMMAND=ADD', `CNI_CONTAINERID=${pod.cgroup}`, `CNI_NETNS=/proc/${pod.pid}/ns/net`],
-    ...[`CNI_IFNAME=${ATTACHED_INTERFACE}`, `CNI_PATH=${CNI_PLUGINS}`],
+    ...[`CNI_IFNAME=${attachedInterface(slot)}`, `CNI_PATH=${CNI_PLUGINS}`],
   ];
   const command = ['--target', host.pid, '--net', 'env', ...variables, join(CNI_PLUGINS, all.type)];
   await run('nsenter', command, { input: JSON.stringify(all) });

@@ -32,8 +32,8 @@ try {
     const guestNetwork = await openGuestNetwork({ network }, runDirectory);
     const server = createServer((_, response) => response.end('agent'));
     const qemuArguments = networkArguments(
-      guestNetwork.netdev(),
-      newCard(network.mac, guestNetwork.mtu, network.model),
+      guestNetwork.netdev,
+      newCard(network.mac, guestNetwork.mtu, network.model, guestNetwork.extra),
     );
     server.listen(AGENT_PORT, () => console.log(JSON.stringify({ ...guestNetwork, qemuArguments })));
     process.stdin.resume().on('end', () => server.close(guestNetwork.close));

@@ -54,7 +54,7 @@ export async function writeCheck(directory: string, accelerator: NodeReport['acc
       disk: { path: disk, format: 'raw' },
       useDirectIo: false,
       configDrive,
-      networkArguments: networkArguments(netdev, newCard(GUEST.mac, MTU)),
+      networkArguments: networkArguments(() => netdev, newCard(GUEST.mac, MTU)),
     });
     const all = [...machine, ...SANDBOX, '-no-reboot', '-device', 'isa-debug-exit'];
     writeFileSync(join(directory, name), `${all.join('\n')}\n`);

@@ -98,6 +98,11 @@ async function guestArguments(
   const network = await machine.openNetwork(definition);
   if (network.mtu < mtu)
     throw mismatch('NetworkMismatch', `The guest has an MTU of ${mtu}, but the target only ${network.mtu}`);
+  for (const card of hardware.extraCards ?? []) {
+    const here = network.extra.find(({ slot, mac }) => slot === card.slot && mac === card.mac)?.mtu;
+    const problem = `The card ${card.mac} has an MTU of ${card.mtu}, but the target ${here ? `only ${here}` : 'lacks its network'}`;
+    if ((here ?? 0) < card.mtu) throw mismatch('NetworkMismatch', problem);
+  }
   const devices = machineArguments({
     definition: { ...hardware, numa: definition.numa },
     accelerator,
@@ -105,7 +110,7 @@ async function guestArguments(
     disk,
     useDirectIo: supportsDirectIo(disk),
     configDrive: configDrivePath(directories.run),
-    networkArguments: networkArguments(network.netdev(), hardware),
+    networkArguments: networkArguments(network.netdev, hardware),
     videoMemoryMiB: hardware.videoMemoryMiB,
     hasSerialNumber: hardware.hasSerialNumber ?? false,
   });

@@ -69,6 +69,7 @@ status:
   lastCommand: { time: "2026-01-01T00:00:00.000Z", sequence: 2, refusal: The VM is stopped }
   podName: vm-database-c4f1a2b3
   guestAddresses: [192.0.2.15]
+  initialAddresses: [storage=198.51.100.9]
   sshKeys: { current: [AAAA], applied: [AAAA], removed: [AAAB], revision: 1, recovery: 1, users: [debian] }
   unendedFreeze: "2026-01-01T02:00:00Z"
   bootCount: 2
@@ -113,6 +114,15 @@ status:
       memoryMiB: 4096
       networkMode: Bridge
       networkModel: E1000
+      allowedMACs: ["00:00:5e:00:01:07"]
+      extraCards:
+        - slot: 1
+          attachment: storage
+          mac: "fa:16:3e:00:00:02"
+          address: 198.51.100.9/24
+          gateway: 198.51.100.1
+          nameservers: [198.51.100.1]
+          allowedMACs: ["00:00:5e:00:01:08"]
       diskBus: SATA
       guestOS: Windows
       cpuModel: EPYC-Rome
@@ -177,7 +187,7 @@ status:
     failures: 1
     lastCommandAt: "2026-01-01T00:00:00.123Z"
   diskAliases: [vm-db-0b9d6f0e]
-  diskOrigin: { image: 5c7b9d, period: c4f1a2b3, networkMode: Nat }
+  diskOrigin: { image: 5c7b9d, period: c4f1a2b3, networkMode: Nat, addresses: [storage=198.51.100.9] }
   restore: &restore
     id: c4f1a2b3
     backup: db-monday
@@ -289,7 +299,20 @@ metadata:
 spec:
   resources: { vcpus: 1, memoryMiB: 512 }
   root: { storage: NodeLocal, claimName: imported }
-  network: { mode: Attached, attachment: lan, addressing: DHCP }
+  network:
+    mode: Attached
+    attachment: lan
+    addressing: DHCP
+    address: 203.0.113.9/24
+    gateway: 203.0.113.1
+    nameservers: [203.0.113.1]
+    allowedMACs: ["00:00:5e:00:01:07"]
+    extra:
+      - attachment: storage
+        mac: "fa:16:3e:00:00:02"
+        address: 198.51.100.9/24
+        nameservers: [198.51.100.1]
+        allowedMACs: ["00:00:5e:00:01:08"]
   numa: { policy: None, pinCPUs: false }
   powerState: Running
   onGuestShutdown: Stop
@@ -324,3 +347,24 @@ spec:
   deletionPolicy: Delete
   terminationGracePeriodSeconds: 60
 status: { observedGeneration: 1, phase: Provisioning, reason: ImportingImage, message: Downloading the CD }
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNode
+metadata:
+  name: router
+spec:
+  resources: { vcpus: 1, memoryMiB: 512 }
+  root: { storage: NodeLocal, claimName: router }
+  network:
+    mode: Attached
+    attachment: lan
+    addressing: DHCP
+    extra: [{ attachment: wan, address: 198.51.100.9/24, gateway: 198.51.100.1 }]
+  numa: { policy: None, pinCPUs: false }
+  powerState: Running
+  onGuestShutdown: Stop
+  onCrash: Restart
+  recoveryPolicy: Reattach
+  deletionPolicy: Delete
+  terminationGracePeriodSeconds: 60
+status: { observedGeneration: 1, phase: Failed, reason: DiskNotFound, message: The disk does not exist }
