@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: { { include "vm-pool.userDataName" . } }
+  name: {{ include "vm-pool.userDataName" . }}
 data:
-  userdata: { { .Values.userData | b64enc | quote } }
+  userdata: {{ .Values.userData | b64enc | quote }}
