@@ -41,7 +41,7 @@ export const toSpecCards = (machine: MachineCards): Pick<ComputeNodeSpec['networ
  */
 function generateMac(firstMac: string, { attachment, address }: ExtraCard): string {
   const hash = fnv32(`${firstMac} ${attachment} ${address}`).toString(16).padStart(8, '0');
-  return `06${hash.replace(/../g, ':$&')}${firstMac.slice(-3)}`;
+  return ['06', ...[0, 2, 4, 6].map((at) => hash.slice(at, at + 2)), firstMac.slice(-2)].join(':');
 }
 
 export function toDefinedCards(

@@ -63,7 +63,7 @@ function renderFields(vm: ComputeNode, nowMs: number): string {
   };
   return Object.entries(fields)
     .filter(([, value]) => value !== undefined)
-    .map(([label, value]) => `${`${label}:`.padEnd(12)}${printable(value)}`)
+    .map(([label, value]) => `${`${label}: `.padEnd(12)}${printable(value)}`)
     .join('\n');
 }
 

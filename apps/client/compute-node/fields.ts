@@ -32,7 +32,7 @@ export function describeVm(vm: ComputeNode): Record<string, string | undefined> 
       status.address,
       status.mac,
     ),
-    'Extra cards': describeExtraCards(vm),
+    'More cards': describeExtraCards(vm),
     Devices: describeDevices(vm),
     'Guest agent': status.guestAddresses && joinParts('connected', ...status.guestAddresses),
     'SSH users': status.sshKeys?.users?.join(', ') || undefined,

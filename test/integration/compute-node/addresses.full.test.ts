@@ -62,5 +62,5 @@ test('a card that is added later comes with a restart, and the status says that 
     ...withCondition('AddressNotApplied', '198.51.100.9 on storage'),
   });
   expect(await plane.kubectl('get', 'pod', podName, '-o=jsonpath={.metadata.annotations}')).toContain('attached1');
-  expect(await plane.holdfast('get', 'vm/running')).toMatch(/Extra cards: +storage, 198.51.100.9\/24, not set by/);
+  expect(await plane.holdfast('get', 'vm/running')).toMatch(/More cards: +storage, 198.51.100.9\/24, not set by/);
 });
