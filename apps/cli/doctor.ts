@@ -10,7 +10,7 @@ import { type Features, readInstallation } from '../client/doctor/installation.t
 import { checkNodeDrain } from '../client/doctor/node-drain.ts';
 import { checkBeforeUninstall } from '../client/doctor/uninstall.ts';
 import { withCluster } from './cluster.ts';
-import { rehearserFor } from './compute-node/drain-rehearser.ts';
+import { forecasterFor } from './compute-node/drain-forecaster.ts';
 import { controllerObjects } from './install.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';
@@ -63,8 +63,8 @@ async function doctor(flags: DoctorFlags): Promise<void> {
   const format = readFormat(flags);
   const findings = await withCluster(flags, async (client, userNamespace) => {
     const installation = await readInstallation(client);
-    const rehearseDrains = rehearserFor(client, userNamespace, installation);
-    const context = { client, installation, userNamespace, rehearseDrains, version: readVersion(), nowMs: Date.now() };
+    const forecastDrains = forecasterFor(client, userNamespace, installation);
+    const context = { client, installation, userNamespace, forecastDrains, version: readVersion(), nowMs: Date.now() };
     if (flags.node !== undefined) return checkNodeDrain({ ...context, expected: [] }, flags.node);
     if (flags.beforeUninstall) return checkBeforeUninstall({ ...context, expected: await objectsFor(ALL_FEATURES) });
     const expected = installation.isMember

@@ -7,7 +7,7 @@ import { truncateList } from '../../../core/util/truncate.ts';
 import type { DryRunOptions } from '../../client/plan/dry-run.ts';
 import type { ApplyPlan, Deletion, ObjectPlan } from '../../client/plan/types.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
-import { rehearserFor } from '../compute-node/drain-rehearser.ts';
+import { forecasterFor } from '../compute-node/drain-forecaster.ts';
 import { addClusterOptions, addNamespaceOption } from '../options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, printWarnings, readFormat } from '../output.ts';
 import { toShellWord } from '../shell-word.ts';
@@ -128,7 +128,7 @@ async function plan(flags: PlanFlags, command: Command): Promise<void> {
       dryRun: flags.dryRun,
       forceConflicts: flags.forceConflicts === true,
       nowMs: Date.now(),
-      rehearseDrains: rehearserFor(client, namespace),
+      forecastDrains: forecasterFor(client, namespace),
     }),
   );
   const unchecked = flags.failOn === undefined ? [] : result.skipped.filter(({ hasPods }) => hasPods);

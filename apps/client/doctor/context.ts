@@ -1,4 +1,4 @@
-import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { ForecastDrains } from '../../../core/compute-node/migration/drain-forecast.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { Installation } from './installation.ts';
@@ -14,7 +14,7 @@ export interface DoctorContext {
   /** The version of the CLI. */
   version: string;
   nowMs: number;
-  rehearseDrains: RehearseDrains;
+  forecastDrains: ForecastDrains;
 }
 
 export const expectedOfKind = <T extends KubernetesObject>({ expected }: DoctorContext, kind: string): T[] =>

@@ -21,14 +21,14 @@ export async function checkNodeDrain(context: DoctorContext, name: string): Prom
   const { client, installation } = context;
   const all = await listAll(client, nodes).catch(ignoreForbidden);
   const node = all?.find(({ metadata }) => metadata.name === name);
-  const rehearsal = installation.isMember ? undefined : context.rehearseDrains({ node: name });
+  const forecast = installation.isMember ? undefined : context.forecastDrains({ node: name });
   const vms = async (): Promise<Finding[]> => {
-    if (rehearsal === undefined)
+    if (forecast === undefined)
       return [
         skipped("The VMs' settings are in the controller's cluster"),
         ...(await checkSecondBudgets(context, name)),
       ];
-    const { outcomes, unchecked } = await rehearsal;
+    const { outcomes, unchecked } = await forecast;
     const outage = await checkCanMove(context, outcomes, () => findLeader(context));
     return orOk(
       [...outage, ...outcomes.map(describeOutcome), ...unchecked.map(skipped)],
@@ -36,7 +36,7 @@ export async function checkNodeDrain(context: DoctorContext, name: string): Prom
     );
   };
   if (node === undefined) {
-    if (all !== undefined && !(await rehearsal)?.outcomes.length)
+    if (all !== undefined && !(await forecast)?.outcomes.length)
       throw new UserFacingError(`--node: there is no node ${name}`);
     const why = all === undefined ? 'You may not list nodes' : `Node ${name} is not in this cluster`;
     return await runChecks({ node: async () => [skipped(`${why}, so only its VMs were checked`)], vms });

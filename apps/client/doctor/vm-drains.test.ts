@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { DrainOutcome } from '../../../core/compute-node/migration/drain-forecast.ts';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
 import { WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -18,7 +18,7 @@ async function check(
   const outcomes = effects.map((effect, index) => {
     return { subject: anObject('ComputeNode', `db-${index}`), node: 'n', effect, message: 'Why' };
   });
-  const context = { ...doctorContext(objects), rehearseDrains: async () => ({ outcomes, unchecked }) };
+  const context = { ...doctorContext(objects), forecastDrains: async () => ({ outcomes, unchecked }) };
   return linesOf(await checkVmDrains(context, leader as never));
 }
 

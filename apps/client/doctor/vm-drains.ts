@@ -1,6 +1,6 @@
 /** Reports what a drain would do with VMs and kept disks. */
 import { isUserBudgetOf } from '../../../core/compute-node/migration/budgets.ts';
-import type { DrainOutcome } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { DrainOutcome } from '../../../core/compute-node/migration/drain-forecast.ts';
 import { NAME_LABEL, PROTECTED_LABEL } from '../../../core/compute-node/names.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
 import { printable } from '../../../core/util/printable.ts';
@@ -18,7 +18,7 @@ const MOVE_FIRST = 'If the node will not return, remove the setting Stay, or bac
 
 /** A cluster without VMs has no finding. No list is cut off, because any one VM stops the replacement of a pool. */
 export async function checkVmDrains(context: DoctorContext, leader: Promise<Lease | undefined>): Promise<Finding[]> {
-  const { outcomes, unchecked } = await context.rehearseDrains({});
+  const { outcomes, unchecked } = await context.forecastDrains({});
   const troubled = outcomes.filter(({ effect }) => effect === 'blocks' || effect === 'stays');
   const warnings = [...Map.groupBy(troubled, ({ node, effect, message }) => node + effect + message).values()].map(
     (group) => describeTrouble(group, warning),
@@ -29,7 +29,7 @@ export async function checkVmDrains(context: DoctorContext, leader: Promise<Leas
     : [ok('Each node can be drained of its VMs and disks')];
 }
 
-/** The rehearsal assumes a controller and its Temporal. Reports if a move is due and either is missing. */
+/** The drain forecast assumes a controller and its Temporal. Reports if a move is due and either is missing. */
 export async function checkCanMove(
   context: DoctorContext,
   outcomes: DrainOutcome[],

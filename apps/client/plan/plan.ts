@@ -1,6 +1,6 @@
 /** Plans an apply of a set of manifests. It only reads and sends dry runs, and needs no Temporal. */
 
-import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { ForecastDrains } from '../../../core/compute-node/migration/drain-forecast.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { redact } from '../../../core/preview/apply/redact.ts';
 import { toStoredForm } from '../../../core/preview/apply/stored-template.ts';
@@ -38,7 +38,7 @@ export interface PlanRequest extends DryRunOptions, NamespaceChoice {
   isComplete?: boolean;
   nowMs: number;
   /** Without it, the plan says nothing about drains. */
-  rehearseDrains?: RehearseDrains;
+  forecastDrains?: ForecastDrains;
 }
 
 interface InputDraft extends Draft {
@@ -66,7 +66,7 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   await addPitfalls(all, context);
   await noteOtherConfigUsers(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
-  const drainNotes = request.rehearseDrains ? await addDrainWarnings(all, request.rehearseDrains) : [];
+  const drainNotes = request.forecastDrains ? await addDrainWarnings(all, request.forecastDrains) : [];
   const sets = await mapLimited(listStatefulSets(request.documents, request), async (target) =>
     (await isGuardedSet(context, target.manifest)) ? [newDraft(target)] : [],
   );

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { ForecastDrains } from '../../../core/compute-node/migration/drain-forecast.ts';
 import { previewVm } from '../../../core/preview/compute-node.ts';
 import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { type DraftPlan, newPlan } from './drafts.ts';
 import { addDrainWarnings } from './vm-drains.ts';
 
-const blocksUntilBoot: RehearseDrains = async ({ planned = [] }) => ({
+const blocksUntilBoot: ForecastDrains = async ({ planned = [] }) => ({
   outcomes: planned.map(({ vm, isBooting }) => ({
     subject: vm,
     node: 'n',

@@ -1,10 +1,10 @@
 /** Names the VMs that would block a drain after the apply. They are no blockers of the apply, so no exit code changes. */
-import type { RehearseDrains } from '../../../core/compute-node/migration/rehearsal.ts';
+import type { ForecastDrains } from '../../../core/compute-node/migration/drain-forecast.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { type Draft, isAffected, keyOf, refOf } from './drafts.ts';
 
 /** Returns notes for the VMs that the apply leaves alone. Warnings would give each a block, and crowd out the changes. */
-export async function addDrainWarnings(drafts: Draft[], rehearseDrains: RehearseDrains): Promise<string[]> {
+export async function addDrainWarnings(drafts: Draft[], forecastDrains: ForecastDrains): Promise<string[]> {
   const planned = drafts.flatMap(({ plan, live, applied }) => {
     if (applied === undefined || plan.vm === undefined) return [];
     const metadata = { ...applied.metadata, uid: live?.metadata.uid };
@@ -13,7 +13,7 @@ export async function addDrainWarnings(drafts: Draft[], rehearseDrains: Rehearse
     return { plan, vm, isBooting: power === 'start' || power === 'restart' || machineChange?.appliesAt === 'release' };
   });
   if (planned.length === 0) return [];
-  const { outcomes, unchecked } = await rehearseDrains({ planned });
+  const { outcomes, unchecked } = await forecastDrains({ planned });
   const blocking = new Map(
     outcomes.filter(({ effect }) => effect === 'blocks').map((each) => [keyOf(each.subject), each]),
   );

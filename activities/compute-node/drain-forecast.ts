@@ -11,11 +11,11 @@ import {
   assumeSettled,
   type DrainOutcome,
   type DrainRequest,
-  type Rehearsal,
-  type RehearseDrains,
-  rehearseDrain,
+  type DrainForecast,
+  type ForecastDrains,
+  forecastDrain,
   type Surroundings,
-} from '../../core/compute-node/migration/rehearsal.ts';
+} from '../../core/compute-node/migration/drain-forecast.ts';
 import { type Instance, isPlaced, type PlacedVm } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import { place } from '../../core/compute-node/placement/place.ts';
@@ -37,12 +37,12 @@ import { observeDisks } from './kept-disks.ts';
 
 const CONCURRENT_DRY_RUNS = 8;
 
-type Tried = DrainOutcome & Rehearsal;
+type Tried = DrainOutcome & DrainForecast;
 /** The VMs by UID, as the drain of one node has left them so far. */
 type Progress = Map<string | undefined, ComputeNode>;
 
-export const drainRehearser =
-  (client: KubernetesClient, options: ListOptions, nowMs: number): RehearseDrains =>
+export const drainForecaster =
+  (client: KubernetesClient, options: ListOptions, nowMs: number): ForecastDrains =>
   async (request) => {
     const listed = await listCluster(client, options, (request.planned ?? request.node) !== undefined);
     if (listed === undefined) return { outcomes: [], unchecked: [] };
@@ -51,7 +51,7 @@ export const drainRehearser =
     if (forbidden.length > 0)
       unchecked.add(`You may not list all ${forbidden.join(', ')}, so only the settings of VMs were checked`);
     else if (hasMembers) unchecked.add('In member clusters, only the settings of VMs were checked, and no kept disk');
-    const tried = new DrainRehearsal(listed, nowMs).run(request);
+    const tried = new DrainForecaster(listed, nowMs).run(request);
     const tryPod = podTester(listed, unchecked);
     const outcomes = await pLimit(CONCURRENT_DRY_RUNS).map(tried, async ({ moving, ...outcome }) => {
       // The ServiceAccount of a VM that has no pod yet may not exist.
@@ -61,7 +61,7 @@ export const drainRehearser =
     return { outcomes, unchecked: [...unchecked] };
   };
 
-class DrainRehearsal {
+class DrainForecaster {
   readonly #listed: ListedCluster;
   readonly #nowMs: number;
 
@@ -121,16 +121,16 @@ class DrainRehearsal {
     return { ...readPlacementInput(this.#listed.ports, vm), others };
   }
 
-  #tryVm(vm: PlacedVm, progress: Progress, isPlanned: boolean): Rehearsal | undefined {
+  #tryVm(vm: PlacedVm, progress: Progress, isPlanned: boolean): DrainForecast | undefined {
     const { connection, forbidden } = this.#listed;
     if (forbidden.length > 0 || vm.status.placement.clusterUid !== connection.uid)
-      return rehearseDrain(vm, assumeSettled(vm), this.#nowMs);
+      return forecastDrain(vm, assumeSettled(vm), this.#nowMs);
     const observed = connection.provider.observeCached(vm);
     const isAhead = isPlanned && observed.agent?.sequence !== vm.status.power.sequence;
     const instance = isAhead ? assumeSettled(vm, observed) : observed;
-    const rehearsal = rehearseDrain(vm, instance, this.#nowMs, this.#surround(vm, instance, progress));
-    if (rehearsal?.moving !== undefined) progress.set(vm.metadata.uid, rehearsal.moving);
-    return rehearsal;
+    const forecast = forecastDrain(vm, instance, this.#nowMs, this.#surround(vm, instance, progress));
+    if (forecast?.moving !== undefined) progress.set(vm.metadata.uid, forecast.moving);
+    return forecast;
   }
 
   #surround({ metadata: { namespace } }: PlacedVm, { pod }: Instance, progress: Progress): Surroundings {

@@ -39,7 +39,7 @@ export interface DrainRequest {
 }
 
 /** `unchecked` has a sentence for each part that could not be tried. */
-export type RehearseDrains = (request: DrainRequest) => Promise<{ outcomes: DrainOutcome[]; unchecked: string[] }>;
+export type ForecastDrains = (request: DrainRequest) => Promise<{ outcomes: DrainOutcome[]; unchecked: string[] }>;
 
 export interface Surroundings {
   readInput(attempt: MigrationAttempt): PlacementInput;
@@ -48,7 +48,7 @@ export interface Surroundings {
   budgets: string[];
 }
 
-export interface Rehearsal extends Pick<DrainOutcome, 'effect' | 'message'> {
+export interface DrainForecast extends Pick<DrainOutcome, 'effect' | 'message'> {
   /** The VM with its target reserved, which later VMs must reckon with. */
   moving?: PlacedVm;
 }
@@ -56,7 +56,7 @@ export interface Rehearsal extends Pick<DrainOutcome, 'effect' | 'message'> {
 /** The pause between two attempts only delays the outcome. */
 const LATER_MS = 3_600_000;
 const UNUSED_ID = '00000000-0000-4000-8000-000000000000';
-const UNKNOWN: Rehearsal = { effect: 'unknown', message: 'was not tried against other nodes' };
+const UNKNOWN: DrainForecast = { effect: 'unknown', message: 'was not tried against other nodes' };
 
 /** A VM that has carried out its latest request, for one that cannot be observed so. */
 export function assumeSettled(vm: PlacedVm, observed?: Instance): Instance {
@@ -67,12 +67,12 @@ export function assumeSettled(vm: PlacedVm, observed?: Instance): Instance {
 }
 
 /** Undefined if a drain passes the VM and takes nothing from it. Without `around`, only the VM's settings are judged. */
-export function rehearseDrain(
+export function forecastDrain(
   stored: PlacedVm,
   observed: Instance,
   nowMs: number,
   around?: Surroundings,
-): Rehearsal | undefined {
+): DrainForecast | undefined {
   const { phase, power, conditions } = stored.status;
   const drainBlocked = findCondition(conditions, 'DrainBlocked');
   if (drainBlocked?.reason === WAITING_FOR_TEMPORAL) return { effect: 'blocks', message: TEMPORAL_IS_DOWN };
@@ -86,7 +86,7 @@ export function rehearseDrain(
     ...stored,
     status: { ...stored.status, migration, stepError: undefined },
   });
-  const blocked = (vm: PlacedVm): Rehearsal | undefined => {
+  const blocked = (vm: PlacedVm): DrainForecast | undefined => {
     const cause = explainBlockedDrain(vm, instance);
     return cause && { effect: 'blocks', message: cause.message };
   };
@@ -125,7 +125,7 @@ function describeMove(
   target: Allocation,
   notLive: Cause | undefined,
   budgets: string[],
-): Rehearsal {
+): DrainForecast {
   const to = `to node ${target.node}`;
   if (mode === 'Live') return { effect: 'moves', message: `migrates live ${to}` };
   if (mode === 'Stopped') return { effect: 'moves', message: `moves ${to}` };

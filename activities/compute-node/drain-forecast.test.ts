@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { PROTOCOL } from '../../core/compute-node/agent-protocol.ts';
-import type { DrainRequest } from '../../core/compute-node/migration/rehearsal.ts';
+import type { DrainRequest } from '../../core/compute-node/migration/drain-forecast.ts';
 import * as names from '../../core/compute-node/names.ts';
 import { FIELD_MANAGER } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -8,7 +8,7 @@ import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { anObject, doctorContext } from '../../test/support/fixtures/doctor.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { scenario } from '../../test/support/fixtures/vm-scenario.ts';
-import { drainRehearser } from './drain-rehearsal.ts';
+import { drainForecaster } from './drain-forecast.ts';
 
 const READY = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
 const STAYS = { migration: { onCordon: 'Stay' } };
@@ -57,7 +57,7 @@ interface Options extends DrainRequest {
   mayCreate?: boolean;
 }
 
-async function rehearse(
+async function forecast(
   objects: KubernetesObject[],
   { isRestricted, refusal, mayCreate = true, ...request }: Options = {},
 ) {
@@ -74,7 +74,7 @@ async function rehearse(
   const { client } = doctorContext(stored, { isRestricted, create });
   const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' } as const;
   const options = { policy, servedNamespaces: undefined, userNamespace: 'default' };
-  const { outcomes, unchecked } = await drainRehearser(client, options, 0)(request);
+  const { outcomes, unchecked } = await drainForecaster(client, options, 0)(request);
   return [
     ...outcomes.map(({ subject, effect, message }) => `${subject.metadata.name} ${effect}: ${message}`),
     ...unchecked,
@@ -158,7 +158,7 @@ test.for<[string, KubernetesObject[], RegExp[], Options?]>([
     { planned: [{ vm: computeNode('new', STAYS), isBooting: true }] },
   ],
 ])('a drain with %s', async ([, objects, expected, options]) => {
-  expect(await rehearse(objects, options)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+  expect(await forecast(objects, options)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
 
 test.for([
@@ -167,5 +167,5 @@ test.for([
 ] as const)('a planned network mode, with a restart: %s', async ([isBooting, expected]) => {
   const [edited] = vm('db', { migration: { onCordon: 'Live' } }, { networkMode: 'Bridge' });
   const planned = [{ vm: edited, isBooting }];
-  expect(await rehearse([...TWO, ...BRIDGED], { planned })).toEqual([expect.stringMatching(expected)]);
+  expect(await forecast([...TWO, ...BRIDGED], { planned })).toEqual([expect.stringMatching(expected)]);
 });
