@@ -1,5 +1,5 @@
 /** Chooses the best node and NUMA node of one cluster. */
-import { findCpuProblem } from './cpu.ts';
+import { findCpuProblem, suggestCpuModel } from './cpu.ts';
 import { type ClusterRejection, filterNode } from './filters.ts';
 import { type Amount, compareLoads, type Load, loadOf, sumAmounts } from './load.ts';
 import { explainNoNode, withNodeFailure } from './messages.ts';
@@ -33,7 +33,10 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
     // The owner of the VM can correct its model, but cannot repair a node.
     const failures = cpuFailures.length > 0 ? cpuFailures : [...bridgeFailures, ...(cluster.agentFailures ?? [])];
     const needed = input.migration?.needsRoom ? input.wholeRequest : request;
-    return { reason: 'NoCapacity', message: withNodeFailure(explainNoNode(rejections, needed), vm, failures) };
+    const message = withNodeFailure(explainNoNode(rejections, needed), vm, failures);
+    const eligible = cluster.nodes.filter((node) => (filterNode(vm, node) ?? 'cpuModel') === 'cpuModel');
+    const model = cpuFailures.length > 0 && suggestCpuModel(eligible);
+    return { reason: 'NoCapacity', message: model ? `${message}. Try spec.cpuModel: ${model}` : message };
   }
 
   const oldestFirst = vm.status?.failedNodes?.toReversed() ?? [];

@@ -52,3 +52,33 @@ test('a change to a model that the node cannot run is blocked, and names the fea
     message: expect.stringContaining('1 could not run spec.cpuModel. Node n1: its CPU lacks hle, rtm'),
   });
 });
+
+/** `lacking` are the models that need TSX, which the node lacks. */
+const running = (models: string, lacking = ''): CpuSupport => ({
+  ...WITHOUT_TSX,
+  models: Object.fromEntries([
+    ...`486 max host qemu64-v1 Westmere-v1 Westmere-v2 ${models}`.split(' ').map((model) => [model, '0']),
+    ...lacking.split(' ').map((model) => [model, '3']),
+  ]),
+});
+const HASWELL = running('Haswell-v2 Haswell-v4', 'Haswell Haswell-v3 Skylake-Server Skylake-Server-v5');
+const SKYLAKE = running('Haswell-v2 Haswell-v4 Skylake-Server-v5 Skylake-Server-v10', 'Skylake-Server');
+
+test.each([
+  ['is misspelt', 'Skylake-server', [SKYLAKE], 'know the model Skylake-server. Try spec.cpuModel: Skylake-Server-v10'],
+  ['needs a feature', 'Skylake-Server,-hle', [SKYLAKE], 'lacks rtm. Try spec.cpuModel: Skylake-Server-v10'],
+  ['fits neither of two CPUs', 'Skylake-Server', [SKYLAKE, HASWELL], 'hle, rtm. Try spec.cpuModel: Haswell-v4'],
+  ['is not for AMD', 'Haswell', [running('Haswell-v4 EPYC-v3 EPYC-Rome-v2', 'Haswell')], ': EPYC-Rome-v2'],
+  ['has features that no node reports', 'Haswell,-hle', [undefined], 'Read its log'],
+])('for a model that %s, the message names the best one of all nodes', (_, cpuModel, nodes, ending) => {
+  expect(place(placementInput(computeNode('vm', { cpuModel }), cluster(...nodes)))).toMatchObject({
+    message: expect.stringMatching(`${ending}$`),
+  });
+});
+
+test('a node that the VM may not use does not lower the suggested model', () => {
+  const vm = computeNode('vm', { cpuModel: 'Skylake-Server', placement: { nodeName: 'n2' } });
+  expect(place(placementInput(vm, cluster(HASWELL, SKYLAKE)))).toMatchObject({
+    message: expect.stringContaining('Try spec.cpuModel: Skylake-Server-v10'),
+  });
+});

@@ -1,8 +1,17 @@
 /** Which CPU models a node can run, and which nodes have the same CPU. */
+import { truncateList } from '../../util/truncate.ts';
 import type { CpuSupport } from '../protocol.ts';
 import type { NodeCpu } from './types.ts';
 
 const MAX_FEATURES_IN_MESSAGE = 20;
+
+/**
+ * The most capable first. A report does not tell that, because it has only the features that a model lacks. AMD comes
+ * first, because its CPUs can run some of Intel's later models, and Intel's none of these.
+ */
+const MODEL_FAMILIES = `EPYC-Turin EPYC-Genoa EPYC-Milan EPYC-Rome EPYC GraniteRapids SapphireRapids SierraForest
+  Icelake-Server Cooperlake Cascadelake-Server Skylake-Server Skylake-Client Broadwell Haswell IvyBridge SandyBridge
+  Westmere Nehalem qemu64`.split(/\s+/);
 
 /** These two models take their features from the node, as a VM without `spec.cpuModel` does. */
 export const usesHostCpu = (cpuModel: string | undefined): boolean =>
@@ -40,7 +49,13 @@ export function findCpuProblem(cpuModel: string | undefined, support: CpuSupport
   return missing.length === 0 ? undefined : `its CPU lacks ${listFeatures(missing)}`;
 }
 
-function listFeatures(names: readonly string[]): string {
-  const shown = names.toSorted().slice(0, MAX_FEATURES_IN_MESSAGE);
-  return `${shown.join(', ')}${names.length > shown.length ? ` and ${names.length - shown.length} more` : ''}`;
+/** The most capable model that all of `nodes` can run. Its latest version has the most protections against attacks. */
+export function suggestCpuModel(nodes: readonly NodeCpu[]): string | undefined {
+  const reports = nodes.flatMap(({ cpuSupport }) => cpuSupport ?? []);
+  const common = Object.keys(reports[0]?.models ?? {})
+    .filter((model) => reports.every(({ models }) => models[model] === '0'))
+    .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }));
+  return MODEL_FAMILIES.flatMap((family) => common.filter((model) => model.startsWith(`${family}-v`)))[0];
 }
+
+const listFeatures = (names: readonly string[]): string => truncateList(names.toSorted(), MAX_FEATURES_IN_MESSAGE);
