@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
+import { checkVmDrains, describeOutcome } from '../../apps/client/doctor/vm-drains.ts';
 import { PROTOCOL } from '../../core/compute-node/agent-protocol.ts';
 import type { DrainRequest } from '../../core/compute-node/migration/drain-forecast.ts';
 import * as names from '../../core/compute-node/names.ts';
 import { FIELD_MANAGER } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
-import { anObject, doctorContext } from '../../test/support/fixtures/doctor.ts';
+import { anObject, doctorContext, linesOf } from '../../test/support/fixtures/doctor.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { scenario } from '../../test/support/fixtures/vm-scenario.ts';
 import { drainForecaster } from './drain-forecast.ts';
@@ -57,10 +58,7 @@ interface Options extends DrainRequest {
   mayCreate?: boolean;
 }
 
-async function forecast(
-  objects: KubernetesObject[],
-  { isRestricted, refusal, mayCreate = true, ...request }: Options = {},
-) {
+function contextOf(objects: KubernetesObject[], { isRestricted, refusal, mayCreate = true }: Options = {}) {
   const namespaces = [anObject('Namespace', 'kube-system', {}, { uid: 'c' }), anObject('Namespace', 'default')];
   const stored = [...namespaces, ...objects].map((each) => ({
     ...each,
@@ -71,10 +69,14 @@ async function forecast(
     if (kind === 'Pod' && refusal !== undefined) throw Object.assign(apiError('forbidden'), { message: refusal });
     return { status: { allowed: mayCreate } };
   };
-  const { client } = doctorContext(stored, { isRestricted, create });
+  const context = doctorContext(stored, { isRestricted, create });
   const policy = { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' } as const;
   const options = { policy, servedNamespaces: undefined, userNamespace: 'default' };
-  const { outcomes, unchecked } = await drainForecaster(client, options, 0)(request);
+  return { ...context, forecastDrains: drainForecaster(context.client, options, 0) };
+}
+
+async function forecast(objects: KubernetesObject[], options: Options = {}) {
+  const { outcomes, unchecked } = await contextOf(objects, options).forecastDrains(options);
   return [
     ...outcomes.map(({ subject, effect, message }) => `${subject.metadata.name} ${effect}: ${message}`),
     ...unchecked,
@@ -168,4 +170,18 @@ test.for([
   const [edited] = vm('db', { migration: { onCordon: 'Live' } }, { networkMode: 'Bridge' });
   const planned = [{ vm: edited, isBooting }];
   expect(await forecast([...TWO, ...BRIDGED], { planned })).toEqual([expect.stringMatching(expected)]);
+});
+
+test('the doctor names a VM whose data disk in a local claim blocks a drain, and the way out', async () => {
+  const context = contextOf([...TWO, ...LOCAL_CLAIM, ...vm('db', LOCAL_DISK, LOCAL_DISK)]);
+  expect(linesOf(await checkVmDrains(context, Promise.resolve({ metadata: {} }) as never))).toEqual([
+    expect.stringMatching(/^warning: computenode\/db .*would block a drain of node n Fix: .*sizeGiB instead of claimName/),
+  ]);
+});
+
+test('the doctor says that its advice for a reboot overrides the budget', async () => {
+  const { outcomes } = await contextOf([...TWO, ...BRIDGED, budget({ maxUnavailable: 1 })]).forecastDrains({});
+  expect(linesOf(outcomes.map(describeOutcome))).toEqual([
+    expect.stringMatching(/Budget one allows.*migrate --restart`. It overrides any PodDisruptionBudget/),
+  ]);
 });

@@ -2,7 +2,7 @@
 
 import { BACKUP_ON_STOP } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
-import { findCondition } from '../util/conditions.ts';
+import { findCondition, hasReadyCondition } from '../util/conditions.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { GATE_WAITING_REASON, INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
@@ -57,8 +57,7 @@ export function readyConditionOf(pod: Pod): Condition | undefined {
 
 export const isReady = (pod: Pod): boolean => readyConditionOf(pod)?.status === 'True';
 
-export const isNodeReady = (node: Node): boolean =>
-  node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
+export const isNodeReady = (node: Node): boolean => hasReadyCondition(node);
 
 export const hasReadinessGate = (pod: Pod): boolean =>
   pod.spec.readinessGates?.some((gate) => gate.conditionType === READINESS_GATE) ?? false;

@@ -8,6 +8,10 @@ export const findCondition = <T extends { type: string; status: string }>(
   status?: string,
 ): T | undefined => conditions?.find((each) => each.type === type && (status === undefined || each.status === status));
 
+/** As Kubernetes counts it. For a game's pod, `isReady` also asks whether the game answers. */
+export const hasReadyCondition = ({ status }: { status?: { conditions?: readonly Condition[] } }): boolean =>
+  findCondition(status?.conditions, 'Ready', 'True') !== undefined;
+
 /** The `lastTransitionTime` of a condition: the previous one if its status is unchanged, and otherwise now. */
 export function transitionTime({ type, status }: Condition, previous: Condition[], nowMs: number): string {
   const unchanged = findCondition(previous, type, status);

@@ -3,7 +3,7 @@
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { choiceOf } from '../../core/compute-node/disks/take-back.ts';
-import { hasReadyCondition } from '../../core/compute-node/migration/budgets.ts';
+import { hasReadyCondition } from '../../core/util/conditions.ts';
 import { drainedAtOf } from '../../core/compute-node/migration/node-hold.ts';
 import { hasMigrationBegun, isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';

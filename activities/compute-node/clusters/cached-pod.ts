@@ -1,7 +1,7 @@
 /** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests, disks and what a budget counts. */
 
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
-import { hasReadyCondition } from '../../../core/compute-node/migration/budgets.ts';
+import { hasReadyCondition } from '../../../core/util/conditions.ts';
 import {
   ERASURE_LABEL,
   HOLD_LABEL,

@@ -15,6 +15,8 @@ import { argsOf, listAll } from './resources.ts';
 import { findTemporalServer, listTemporalPods } from './temporal-pods.ts';
 
 const MOVE_FIRST = 'If the node will not return, remove the setting Stay, or back the disk up first.';
+const REBOOT_FIRST =
+  'To choose the time yourself, run `holdfast vm migrate --restart`. It overrides any PodDisruptionBudget.';
 
 /** A cluster without VMs has no finding. No list is cut off, because any one VM stops the replacement of a pool. */
 export async function checkVmDrains(context: DoctorContext, leader: Promise<Lease | undefined>): Promise<Finding[]> {
@@ -67,7 +69,7 @@ export function describeOutcome(outcome: DrainOutcome): Finding {
   const { subject, effect, message } = outcome;
   if (effect === 'blocks' || effect === 'stays') return describeTrouble([outcome], problem);
   const text = `${argsOf(subject)} ${message}`;
-  if (effect === 'reboots') return warning(text, 'To choose the time yourself, run `holdfast vm migrate --restart`.');
+  if (effect === 'reboots') return warning(text, REBOOT_FIRST);
   return effect === 'moves' ? ok(text) : skipped(text);
 }
 

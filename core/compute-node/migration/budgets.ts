@@ -10,9 +10,10 @@ import type { Cause } from '../../cause.ts';
 import { isActive, isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { BACKUP_LABEL } from '../../restic/names.ts';
 import { REPOSITORY_LABEL } from '../../restic/protocol.ts';
-import { findCondition } from '../../util/conditions.ts';
+import { hasReadyCondition } from '../../util/conditions.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
+import { truncateList } from '../../util/truncate.ts';
 import { isMover } from '../disks/mover.ts';
 import { instanceName, NAME_LABEL, PROTECTED_LABEL } from '../names.ts';
 import { hasEnded, hasMigrationBegun, msInPhase } from './record.ts';
@@ -83,9 +84,6 @@ export function findBudgetBlocker(vm: ComputeNode, mode: MigrationMode, input: B
 
 const isServing = (pod: Pod | undefined): boolean => pod !== undefined && isActive(pod) && hasReadyCondition(pod);
 
-export const hasReadyCondition = ({ status }: ComputeNode | Pod): boolean =>
-  findCondition(status?.conditions, 'Ready', 'True') !== undefined;
-
 const isOfHoldfast = ({ metadata: { labels = {} } }: Pod): boolean =>
   [NAME_LABEL, BACKUP_LABEL, REPOSITORY_LABEL].some((key) => key in labels);
 
@@ -124,8 +122,8 @@ function checkBudget(budget: DisruptionBudget, mode: MigrationMode, vms: Replica
   const names = awaited.map(({ name }) => name).toSorted();
   const advice =
     names.length > 0
-      ? `Moving or not ready: ${names.slice(0, MAX_NAMES).join(', ')}${names.length > MAX_NAMES ? ' and more' : ''}`
-      : 'Change the budget, or run holdfast vm migrate --restart';
+      ? `Moving or not ready: ${truncateList(names, MAX_NAMES)}`
+      : 'Change the budget, or override it with holdfast vm migrate --restart';
   return {
     reason: WAITING_FOR_BUDGET,
     message: `PodDisruptionBudget ${metadata.name} needs ${needed} ready, and ${mode === 'Live' ? 'a migration' : 'a reboot'} of this VM would leave ${healthy}. ${advice}`,
