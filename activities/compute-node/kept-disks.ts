@@ -2,7 +2,7 @@
 
 import { keyOf } from '../../core/compute-node/disks/compute-disks.ts';
 import { type Disk, type DiskRef, diskName, indexHolders, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
-import { findProblem, type KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
+import { directoryNodeOf, findProblem, type KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { isMover, NO_OWNER, ownerNamespaceOf } from '../../core/compute-node/disks/mover.ts';
 import { recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
@@ -144,7 +144,7 @@ function describe(
   const pod = mover ? undefined : cache.storage.listUsersOf(disk).map(keyOf).toSorted()[0];
   return {
     ...{ disk, cluster, listedIn, node, mover },
-    listed: listed?.spec.cluster === cluster && listed.spec.node === directoryNode ? listed : undefined,
+    listed: listed?.spec.cluster === cluster && directoryNodeOf(listed) === directoryNode ? listed : undefined,
     nodeState:
       node === undefined
         ? undefined
@@ -167,7 +167,8 @@ function recallUnreported(cache: ClusterCache, object: ComputeDisk): KeptDisk | 
 }
 
 /** The disks of a node that was removed from its cluster are lost with it. */
-function canObserve(cache: ClusterCache, { metadata, spec: { node, state } }: ComputeDisk): boolean {
-  if (node === undefined) return cache.storage.claims.in(metadata.namespace).isFresh();
-  return state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
+function canObserve(cache: ClusterCache, object: ComputeDisk): boolean {
+  const node = directoryNodeOf(object);
+  if (node === undefined) return cache.storage.claims.in(object.metadata.namespace).isFresh();
+  return object.spec.state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -46,7 +46,7 @@ const specSchema = z.object({
     .describe('The ComputeNode that last used the disk. Absent if none is recorded.'),
   storage: z.enum(['NodeLocal', 'PersistentVolumeClaim']).describe('The kind of storage.'),
   cluster: name.describe('Name of the ComputeCluster that has the disk, or `local`.'),
-  node: name.optional().describe('The node of a node-local disk.'),
+  node: name.optional().describe("The node of a node-local disk, or of its claim's local volume."),
   path: name.optional().describe('The directory of a node-local disk on its node.'),
   claimName: name
     .optional()

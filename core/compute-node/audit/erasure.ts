@@ -1,6 +1,6 @@
 /** What the workflow `diskErasure` is asked and what it finds, and the sentences that say so. */
 import { quote } from '../../audit/text.ts';
-import type { KeptDisk } from '../disks/kept-disk.ts';
+import { directoryNodeOf, type KeptDisk } from '../disks/kept-disk.ts';
 
 /** It only names the disk. Whether that may go is read from Kubernetes. */
 export interface Erasure {
@@ -33,9 +33,9 @@ export interface ErasureProgress {
 
 /** For a disk that has a ComputeDisk. */
 export function toErasure({ disk: { name, owner }, cluster, listed, listedIn }: KeptDisk): Erasure {
-  const { metadata, spec } = listed!;
+  const [uid, node] = [listed!.metadata.uid ?? '', directoryNodeOf(listed!)];
   const namespace = owner?.namespace ?? listedIn;
-  return { kind: 'ComputeDisk', uid: metadata.uid ?? '', namespace, name, vm: owner?.name, cluster, node: spec.node };
+  return { kind: 'ComputeDisk', uid, namespace, name, vm: owner?.name, cluster, node };
 }
 
 const OUTCOMES = { Erased: 'Erased', NotErased: 'Did not erase', Unknown: 'Cannot confirm the erasure of' };

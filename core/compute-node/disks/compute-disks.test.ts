@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
+import { toErasure } from '../audit/erasure.ts';
 import { SYSTEM_NAMESPACE } from '../names.ts';
 import { planWrites, SETTLE_MS, trackWanted } from './compute-disk-writes.ts';
 import { describeDisks, keyOf } from './compute-disks.ts';
 import type { Disk } from './disk.ts';
 import { findProblem, type KeptDisk } from './kept-disk.ts';
+import { recallDisk } from './node-loss.ts';
 
 const ID = '0b0e7d0c-3f0a-4a53-9c57-6d1f0c2a8e11';
 const PATH = `/var/lib/holdfast/disks/${ID}`;
@@ -93,4 +95,12 @@ test('an object of an earlier release gets the finalizer', () => {
   const existing = [{ ...object, metadata: { ...object.metadata, finalizers: undefined } }];
   const wanted = trackWanted(new Map(), [object], 0);
   expect(planWrites({ ...UNCHANGED, wanted, existing, nowMs: SETTLE_MS })).toEqual([{ verb: 'update', object }]);
+});
+
+test('a claim on a local volume shows its node, and is not taken for a directory of that node', () => {
+  const kept = { ...claim('team'), node: 'node-1' };
+  const [listed] = describeAll(kept);
+  expect(listed?.spec).toMatchObject({ storage: 'PersistentVolumeClaim', node: 'node-1' });
+  expect(recallDisk(listed!, 'Deleted', false)).toBeUndefined();
+  expect(toErasure({ ...kept, listed }).node).toBeUndefined();
 });

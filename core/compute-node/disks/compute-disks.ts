@@ -65,10 +65,10 @@ function explainDrain(kept: KeptDisk, waitsForTemporal: boolean): string | undef
   return drain && `${subject}, and a drain waits for this disk. ${truncateText(cause, MAX_CAUSE_LENGTH)}. ${advice}`;
 }
 
-const locate = ({ disk, cluster }: KeptDisk): Location =>
+const locate = ({ disk, cluster, node }: KeptDisk): Location =>
   'node' in disk
     ? { storage: 'NodeLocal', cluster, node: disk.node, path: nodeDirectory(disk.diskId) }
-    : { storage: 'PersistentVolumeClaim', cluster, claimName: disk.claimName };
+    : { storage: 'PersistentVolumeClaim', cluster, ...(node && { node }), claimName: disk.claimName };
 
 /** A disk that was copied to another node or cluster keeps its name, and only one object can have that. */
 function mergeCopies(copies: ComputeDisk[]): ComputeDisk {

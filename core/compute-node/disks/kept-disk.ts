@@ -25,6 +25,10 @@ export interface KeptDisk {
   mover?: ComputeNode;
 }
 
+/** Undefined for a claim, whose `node` is only shown. */
+export const directoryNodeOf = ({ spec }: ComputeDisk): string | undefined =>
+  spec.claimName === undefined ? spec.node : undefined;
+
 type Problem = { reason: 'UsedByPod' | 'Incomplete' | 'HandedOver' | 'NoOwner' | 'NamespaceGone'; message: string };
 
 const TO_ERASE = 'To erase it, delete this ComputeDisk.';

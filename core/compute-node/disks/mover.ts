@@ -9,14 +9,20 @@ import { MOVER_LABEL, MOVER_NAMESPACE_LABEL, SYSTEM_NAMESPACE } from '../names.t
 /** The owner that a move records for a disk that had none. No tenant can use such a disk. */
 export const NO_OWNER = { namespace: SYSTEM_NAMESPACE, name: 'no-owner' } as const;
 
-export const moverName = (namespace: string | undefined, disk: string): string =>
-  `move-disk-${shortHash(`${namespace}/${disk}`)}`;
+const MAX_OWNER_LENGTH = 24;
+/** In place of the owner, in the names of the movers that 0.9 has created. */
+const OLD_OWNER = 'disk';
+
+/** A moved claim is named after its mover, so this names the VM that owns the disk. */
+export const moverName = (namespace: string | undefined, disk: string, owner: string): string =>
+  `move-${owner.slice(0, MAX_OWNER_LENGTH).replace(/[-.]+$/, '')}-${shortHash(`${namespace}/${disk}`)}`;
 
 /** A copy under another name or in another namespace is somebody's VM, and so is a mover that somebody has started. */
-export const isMover = ({ metadata, spec: { root, powerState } }: ComputeNode): boolean =>
-  metadata.labels?.[MOVER_LABEL] !== undefined &&
-  metadata.name === moverName(metadata.namespace, root.disk ?? '') &&
-  powerState === 'Stopped';
+export function isMover({ metadata: { namespace, name, labels }, spec }: ComputeNode): boolean {
+  const owner = labels?.[MOVER_LABEL];
+  if (owner === undefined || spec.powerState !== 'Stopped') return false;
+  return [owner, OLD_OWNER].some((each) => name === moverName(namespace, spec.root.disk ?? '', each));
+}
 
 /** The name that is stored with the VM's root disk. A move does not change who used a disk last. */
 export const ownerNameOf = (vm: ComputeNode): string =>

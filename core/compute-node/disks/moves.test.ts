@@ -4,7 +4,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
 import { ON_CORDON_ANNOTATION, SYSTEM_NAMESPACE } from '../names.ts';
 import type { KeptDisk } from './kept-disk.ts';
-import { ownerNamespaceOf } from './mover.ts';
+import { isMover, ownerNamespaceOf } from './mover.ts';
 import { describeDrain, holdsDrain, planMovers, renderMover } from './moves.ts';
 
 const DISK = { name: 'a', diskId: 'a', node: 'n' };
@@ -80,4 +80,17 @@ test('a mover without a disk is deleted once', () => {
   const { mover } = moved();
   const deleted = { ...mover, metadata: { ...mover.metadata, ...DELETED } };
   expect(planMovers([], [mover, deleted]).remove).toEqual([mover]);
+});
+
+test("a mover is named after the disk's VM, and one that 0.9 has named is still a mover", () => {
+  const moverOf = (name: string) => {
+    const disk = { name: 'vm-db-1', namespace: 'team', claimName: 'vm-db-1', owner: { namespace: 'team', name } };
+    return renderMover(kept({ disk, listedIn: 'team' }), []);
+  };
+  const mover = moverOf('db');
+  const hash = mover.metadata.name.split('-').at(-1);
+  const named = (name: string) => ({ ...mover, metadata: { ...mover.metadata, name } });
+  expect(mover.metadata.name).toBe(`move-db-${hash}`);
+  expect(moverOf(`${'a'.repeat(23)}-long`).metadata.name).toBe(`move-${'a'.repeat(23)}-${hash}`);
+  expect([mover, named(`move-disk-${hash}`), named(`move-copy-${hash}`)].map(isMover)).toEqual([true, true, false]);
 });

@@ -89,7 +89,7 @@ export function renderMover({ disk, listedIn }: KeptDisk, taints: readonly Taint
     kind: COMPUTE_NODE.kind,
     metadata: {
       namespace: listedIn,
-      name: moverName(listedIn, name),
+      name: moverName(listedIn, name, owner.name),
       labels: {
         [MOVER_LABEL]: owner.name,
         ...(owner.namespace !== listedIn && { [MOVER_NAMESPACE_LABEL]: owner.namespace }),

@@ -5,7 +5,7 @@ import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import { SYSTEM_NAMESPACE } from '../names.ts';
 import type { Instance } from '../observation.ts';
 import { REMNANTS } from '../protocol.ts';
-import { findProblem, type KeptDisk, type NodeState } from './kept-disk.ts';
+import { directoryNodeOf, findProblem, type KeptDisk, type NodeState } from './kept-disk.ts';
 
 const LIST_LOST_MS = 7 * 24 * 3_600_000;
 
@@ -25,7 +25,8 @@ export function toNodeState({
  */
 export function recallDisk(listed: ComputeDisk, current: NodeState, isNodeReporting: boolean): KeptDisk | undefined {
   const { name, namespace: listedIn = '' } = listed.metadata;
-  const { state, reason, cluster, node, lastUsedBy: owner, sizeMiB } = listed.spec;
+  const { state, reason, cluster, lastUsedBy: owner, sizeMiB } = listed.spec;
+  const node = directoryNodeOf(listed);
   const nodeState = state === 'Lost' ? 'Deleted' : current;
   if (node === undefined || (isNodeReporting && nodeState !== 'Deleted')) return undefined;
   const remnant = REMNANTS.find((each) => each === reason);

@@ -8,6 +8,7 @@ import { requestedStorageOf } from '../defaults.ts';
 import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
 import { hasOtherAddress } from '../static-addresses.ts';
 import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
+import { directoryNodeOf } from './kept-disk.ts';
 import { isMover } from './mover.ts';
 import { identifyImage } from './owner.ts';
 
@@ -85,7 +86,8 @@ function explainWait(vm: ComputeNode, { disk, listed, holder }: EarlierDisk): st
   if (holder !== undefined)
     return isMover(holder) ? 'is moving to another node' : `is in use by ${describeHolder(holder, vm)}`;
   if (listed === undefined) return 'has no ComputeDisk yet';
-  const { state, reason, node, cluster } = listed.spec;
+  const { state, reason, cluster } = listed.spec;
+  const node = directoryNodeOf(listed);
   if (isTerminating(listed)) return 'has a ComputeDisk that is being deleted';
   const isReturning = reason === 'NamespaceGone';
   if (state !== 'Retained' && !isReturning) return undefined;

@@ -32,7 +32,7 @@ test.for([
   [true, 8192, false],
 ] as const)('a mover with a cordon: %s, and %i MiB: %s', ([isCordoned, memoryMiB, expected]) => {
   const { vm, instance } = scenario({
-    metadata: { namespace: 'team', name: moverName('team', 'd'), labels: { [MOVER_LABEL]: 'db' } },
+    metadata: { namespace: 'team', name: moverName('team', 'd', 'db'), labels: { [MOVER_LABEL]: 'db' } },
     spec: { root: { disk: 'd' }, powerState: 'Stopped' },
     placement: sized(memoryMiB),
     instance: { isCordoned },

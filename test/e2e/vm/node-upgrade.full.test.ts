@@ -101,7 +101,7 @@ describeWith(VM_PREREQUISITES, 'a node with VMs that have the default settings',
   test('the kept disks still name their VMs, and nothing is left of their moves', async () => {
     const describeDisks = async () => (await listDisks()).map(({ spec }) => `${spec.lastUsedBy?.name} ${spec.state}`);
     await expect.poll(async () => (await describeDisks()).sort()).toEqual(['archive Retained', 'claimed Retained']);
-    await expect.poll(() => user.kubectl('get', 'computenodes', '--output=name')).not.toContain('move-disk');
+    await expect.poll(() => user.kubectl('get', 'computenodes', '--output=name')).not.toContain('/move-');
   });
 
   test('all boot with their data, the kept disks under their first names', async () => {
