@@ -263,6 +263,26 @@ describe('removal', () => {
     expect(sim.run().task?.maintenance?.protect.toSorted()).toEqual([1, 3].map(snapshotId));
   });
 
+  const FIXED_UUID = JSON.stringify({ spec: { uuid: 'db-uuid' } });
+  const FIRST = { id: 'first' };
+  const CREATED_AGAIN = [{ id: 'second', since: listedSnapshot(3).record.takenAt }];
+
+  test.each([
+    ['was created again with spec.uuid', [FIRST], CREATED_AGAIN, FIXED_UUID, [1, 2, 4]],
+    ['was created again after backups without a lineage', undefined, CREATED_AGAIN, FIXED_UUID, [1, 2, 4]],
+    ['was restored', [FIRST], [...CREATED_AGAIN, FIRST], FIXED_UUID, [4]],
+    ['left one restore for another', [{ id: 'undone' }, FIRST], [...CREATED_AGAIN, FIRST], FIXED_UUID, [4]],
+    ['has a UUID of its own, and was restored from a claim', [FIRST], CREATED_AGAIN, '{}', [4]],
+  ])('the backups that retention spares of a VM that %s', (_, earlier, later, manifest, days) => {
+    addSchedule({ last: 1 });
+    for (const day of [1, 2, 3, 4]) {
+      const snapshot = listedSnapshot(day, { schedule: 'nightly' }, { manifest, lineage: day < 3 ? earlier : later });
+      sim.bucket.push(snapshot);
+      addBackup(`db-${day}`, { ...toCompletedStatus(snapshot), startedAt: sim.now }, { [SCHEDULE_LABEL]: 'nightly' });
+    }
+    expect(sim.run().succeed().task?.maintenance?.protect.toSorted()).toEqual(days.map(snapshotId));
+  });
+
   test('retention spares the backup of a recovery that waits for room', () => {
     list();
     addSchedule({ last: 1 });

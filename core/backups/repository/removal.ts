@@ -12,6 +12,7 @@ import type { Listing, OwnRetention, RetentionRule } from '../../restic/protocol
 import { subjectOf } from '../../restic/record.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
+import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import { shortId } from './names.ts';
 import { localClusterOf, type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
 
@@ -93,9 +94,28 @@ function listNeededForRecovery({ backups, vms }: RepositoryObservation): string[
   });
 }
 
+/**
+ * Retention tells VMs apart by name and UUID. With `spec.uuid`, a VM that is created again has both, but new disks. Its
+ * backups must not displace those of the earlier VM.
+ */
+function listOfOtherDisks(backups: readonly ComputeNodeBackup[]): string[] {
+  const snapshots = snapshotsOf(backups.filter(isGoodBackup));
+  const newest = indexNewest(snapshots);
+  const isOfOtherDisks = (snapshot: BackupSnapshotStatus): boolean => {
+    const { lineage, manifest = '' } = newest.get(subjectKeyOf(snapshot))?.vm ?? {};
+    if (lineage === undefined) return false;
+    const isUnrelated =
+      snapshot.vm?.lineage?.every(({ id }) => !lineage.some((period) => period.id === id)) ??
+      Date.parse(snapshot.takenAt) < Date.parse(lineage.at(-1)?.since ?? '');
+    return isUnrelated && fieldsOf(parseObject(manifest)?.spec).uuid !== undefined;
+  };
+  return snapshots.filter(isOfOtherDisks).map(({ id }) => id);
+}
+
 export const listProtected = (observation: RepositoryObservation): string[] => [
   ...new Set([
     ...listNewestGood(observation.backups),
+    ...listOfOtherDisks(observation.backups),
     ...listNeededByVms(observation),
     ...listNeededForRecovery(observation),
   ]),
