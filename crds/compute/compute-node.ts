@@ -110,7 +110,7 @@ const immutableFields = {
   passwordSecretRef: passwordSchema
     .optional()
     .describe(
-      "With `guestOS: Windows`, the administrator's password on the config drive, for cloudbase-init. Immutable.",
+      "With `guestOS: Windows`, the password on the config drive for cloudbase-init's user, by default `Admin`. Immutable.",
     ),
   metadata: metadataSchema
     .optional()
