@@ -175,7 +175,9 @@ test.for([
 test('the doctor names a VM whose data disk in a local claim blocks a drain, and the way out', async () => {
   const context = contextOf([...TWO, ...LOCAL_CLAIM, ...vm('db', LOCAL_DISK, LOCAL_DISK)]);
   expect(linesOf(await checkVmDrains(context, Promise.resolve({ metadata: {} }) as never))).toEqual([
-    expect.stringMatching(/^warning: computenode\/db .*would block a drain of node n Fix: .*sizeGiB instead of claimName/),
+    expect.stringMatching(
+      /^warning: computenode\/db .*would block a drain of node n Fix: .*sizeGiB instead of claimName/,
+    ),
   ]);
 });
 

@@ -6,16 +6,16 @@ import type { KeptDisk } from '../../core/compute-node/disks/kept-disk.ts';
 import { isMover } from '../../core/compute-node/disks/mover.ts';
 import { describeDrain, renderMover } from '../../core/compute-node/disks/moves.ts';
 import { findBudgetBlocker, isUserBudgetOf } from '../../core/compute-node/migration/budgets.ts';
-import { asPeer } from '../../core/compute-node/migration/peer.ts';
 import {
   assumeSettled,
+  type DrainForecast,
   type DrainOutcome,
   type DrainRequest,
-  type DrainForecast,
   type ForecastDrains,
   forecastDrain,
   type Surroundings,
 } from '../../core/compute-node/migration/drain-forecast.ts';
+import { asPeer } from '../../core/compute-node/migration/peer.ts';
 import { type Instance, isPlaced, type PlacedVm } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import { place } from '../../core/compute-node/placement/place.ts';

@@ -170,5 +170,7 @@ function recallUnreported(cache: ClusterCache, object: ComputeDisk): KeptDisk | 
 function canObserve(cache: ClusterCache, object: ComputeDisk): boolean {
   const node = directoryNodeOf(object);
   if (node === undefined) return cache.storage.claims.in(object.metadata.namespace).isFresh();
-  return object.spec.state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
+  return (
+    object.spec.state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing'
+  );
 }

@@ -116,7 +116,7 @@ spec:
                   maxLength: 253
                   description: Name of the ComputeCluster that has the disk, or `local`.
                 node:
-                  description: The node of a node-local disk.
+                  description: The node of a node-local disk, or of its claim's local volume.
                   type: string
                   maxLength: 253
                 path:

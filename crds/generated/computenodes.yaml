@@ -974,7 +974,7 @@ spec:
                           message: The key must contain only letters, digits, -, _ and dots.
                           reason: FieldValueInvalid
                 passwordSecretRef:
-                  description: "With `guestOS: Windows`, the administrator's password on the config drive, for cloudbase-init. Immutable."
+                  description: "With `guestOS: Windows`, the password on the config drive for cloudbase-init's user, by default `Admin`. Immutable."
                   type: object
                   required: [name]
                   properties:

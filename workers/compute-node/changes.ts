@@ -3,7 +3,6 @@
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { choiceOf } from '../../core/compute-node/disks/take-back.ts';
-import { hasReadyCondition } from '../../core/util/conditions.ts';
 import { drainedAtOf } from '../../core/compute-node/migration/node-hold.ts';
 import { hasMigrationBegun, isUndecided, otherSideOf } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
@@ -11,6 +10,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import { BACKUP_LABEL } from '../../core/restic/names.ts';
 import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/restic/protocol.ts';
+import { hasReadyCondition } from '../../core/util/conditions.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';

@@ -1,7 +1,6 @@
 /** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests, disks and what a budget counts. */
 
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
-import { hasReadyCondition } from '../../../core/util/conditions.ts';
 import {
   ERASURE_LABEL,
   HOLD_LABEL,
@@ -17,6 +16,7 @@ import type { LocalDisk, NodeRuntime } from '../../../core/compute-node/protocol
 import { isTerminal } from '../../../core/pods/predicates.ts';
 import { BACKUP_LABEL } from '../../../core/restic/names.ts';
 import { REPOSITORY_LABEL } from '../../../core/restic/protocol.ts';
+import { hasReadyCondition } from '../../../core/util/conditions.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readFailedNodeAgent, readNodeRuntime, readReportedDisks } from '../qemu/reports.ts';
 

@@ -265,11 +265,13 @@ describe('removal', () => {
 
   const FIXED_UUID = JSON.stringify({ spec: { uuid: 'db-uuid' } });
   const FIRST = { id: 'first' };
+  const UNKNOWN = { since: listedSnapshot(2).record.takenAt, until: listedSnapshot(2).record.takenAt };
   const CREATED_AGAIN = [{ id: 'second', since: listedSnapshot(3).record.takenAt }];
 
   test.each([
     ['was created again with spec.uuid', [FIRST], CREATED_AGAIN, FIXED_UUID, [1, 2, 4]],
     ['was created again after backups without a lineage', undefined, CREATED_AGAIN, FIXED_UUID, [1, 2, 4]],
+    ['was restored from a backup without a lineage', undefined, [...CREATED_AGAIN, UNKNOWN], FIXED_UUID, [4]],
     ['was restored', [FIRST], [...CREATED_AGAIN, FIRST], FIXED_UUID, [4]],
     ['left one restore for another', [{ id: 'undone' }, FIRST], [...CREATED_AGAIN, FIRST], FIXED_UUID, [4]],
     ['has a UUID of its own, and was restored from a claim', [FIRST], CREATED_AGAIN, '{}', [4]],

@@ -104,9 +104,10 @@ function listOfOtherDisks(backups: readonly ComputeNodeBackup[]): string[] {
   const isOfOtherDisks = (snapshot: BackupSnapshotStatus): boolean => {
     const { lineage, manifest = '' } = newest.get(subjectKeyOf(snapshot))?.vm ?? {};
     if (lineage === undefined) return false;
+    const first = lineage.at(-1);
     const isUnrelated =
       snapshot.vm?.lineage?.every(({ id }) => !lineage.some((period) => period.id === id)) ??
-      Date.parse(snapshot.takenAt) < Date.parse(lineage.at(-1)?.since ?? '');
+      (first?.id !== undefined && Date.parse(snapshot.takenAt) < Date.parse(first.since ?? ''));
     return isUnrelated && fieldsOf(parseObject(manifest)?.spec).uuid !== undefined;
   };
   return snapshots.filter(isOfOtherDisks).map(({ id }) => id);

@@ -7857,7 +7857,7 @@ spec:
                           message: The key must contain only letters, digits, -, _ and dots.
                           reason: FieldValueInvalid
                 passwordSecretRef:
-                  description: "With `guestOS: Windows`, the administrator's password on the config drive, for cloudbase-init. Immutable."
+                  description: "With `guestOS: Windows`, the password on the config drive for cloudbase-init's user, by default `Admin`. Immutable."
                   type: object
                   required:
                     - name
@@ -11465,7 +11465,7 @@ spec:
                   maxLength: 253
                   description: Name of the ComputeCluster that has the disk, or `local`.
                 node:
-                  description: The node of a node-local disk.
+                  description: The node of a node-local disk, or of its claim's local volume.
                   type: string
                   maxLength: 253
                 path:
