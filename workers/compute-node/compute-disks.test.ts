@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { ClusterEntry } from '../../activities/compute-node/clusters/registry.ts';
+import { observeDisks } from '../../activities/compute-node/kept-disks.ts';
 import { SETTLE_MS } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import { keyOf } from '../../core/compute-node/disks/compute-disks.ts';
 import * as names from '../../core/compute-node/names.ts';
@@ -95,7 +96,7 @@ function createFixture(servedNamespaces?: string[]) {
     }
     return listed().map(keyOf).toSorted();
   };
-  return { ...stores, cache, connection, clusters, client, warn, record, listed, run };
+  return { ...stores, ports, cache, connection, clusters, client, warn, record, listed, run };
 }
 
 type Fixture = ReturnType<typeof createFixture>;
@@ -107,6 +108,23 @@ test('lists each disk once, and then writes nothing', async () => {
   expect(client.requests).toEqual([`create computedisks ${ID}`, 'create computedisks vm-web-1']);
   expect(listed()[0]?.spec).toMatchObject({ cluster: 'east' });
   expect(listed()[0]?.spec.message).toBeUndefined();
+});
+
+test('a claim on a local volume is listed with its node, and does not depend on the node agent', async () => {
+  const { run, cache, listed, ports } = createFixture();
+  const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['node-1'] }];
+  const volume = {
+    metadata: { name: 'v' },
+    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchFields }] } } },
+  };
+  fill(freshStore(cache.storage.volumes), volume);
+  fill(cache.storage.claims, { ...CLAIM, spec: { volumeName: 'v' } });
+  fill(cache.pods, HOLD);
+  await run(20_000);
+  expect(listed().map(({ spec }) => spec)).toMatchObject([{ claimName: 'vm-web-1', node: 'node-1' }]);
+  expect(observeDisks(ports)?.clusters[0]?.disks).toMatchObject([{ listed: { spec: { node: 'node-1' } } }]);
+  fill(cache.storage.claims);
+  expect(await run()).toEqual([]);
 });
 
 test('does not list a disk whose report outlasts its VM for a moment', async () => {
