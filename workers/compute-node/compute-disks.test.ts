@@ -112,7 +112,7 @@ test('lists each disk once, and then writes nothing', async () => {
 
 test('a claim on a local volume is listed with its node, and does not depend on the node agent', async () => {
   const { run, cache, listed, ports } = createFixture();
-  const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['node-1'] }];
+  const matchFields = [{ key: 'metadata.name', operator: 'In' as const, values: ['node-1'] }];
   const volume = {
     metadata: { name: 'v' },
     spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchFields }] } } },
