@@ -8,6 +8,9 @@ import { type Rule, withRules } from './rule.ts';
 const POWER_VERBS = ['start', 'stop', 'restart'] as const;
 const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration', 'recover', 'restore', 'undoRestore'] as const;
 
+/** A workload takes these too. */
+const REBUILD_VERBS: readonly string[] = ['abort', 'retry'];
+
 /** A Release sends these to the rollouts of its members. */
 export const MEMBER_VERBS = ['admit', 'confirm', 'abandon'] as const;
 
@@ -163,14 +166,15 @@ const onlyForVerbs = (field: keyof CommandSpec, verbs: readonly CommandSpec['ver
 const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
   { cel: 'self == oldSelf', message: 'The spec of a Command is immutable.', reason: 'FieldValueInvalid' },
   {
-    cel: `(${IS_RESTART}) || self.target.kind != 'PlayerGuard' && (${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
+    cel: `(${IS_RESTART}) || self.target.kind != 'PlayerGuard' && (self.verb in ${JSON.stringify(REBUILD_VERBS)} || (${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)}))`,
     message:
-      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, a PlayerGuard takes restart, a workload takes the other verbs, and a game workload also restart.',
+      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore, undoRestore, abort or retry, a PlayerGuard restart, a workload the rollout verbs, and a game workload also restart.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) =>
       isServerRestart(spec) ||
-      (spec.target.kind !== 'PlayerGuard' && isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb)),
+      (spec.target.kind !== 'PlayerGuard' &&
+        (REBUILD_VERBS.includes(spec.verb) || isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb))),
   },
   onlyForRestarts('podUid', 'pod'),
   {

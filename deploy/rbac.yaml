@@ -311,6 +311,8 @@ rules:
       - list
       - watch
       - restart
+      - abort
+      - retry
   - apiGroups:
       - holdfast.dev
     resources:

@@ -3,12 +3,16 @@
 import { MAX_MESSAGE_LENGTH } from '../../core/cause.ts';
 import {
   isMigrationCommand,
+  isRebuildCommand,
   isRestoreCommand,
   type PowerCommandResult,
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
+import { type PlacedVm } from '../../core/compute-node/observation.ts';
 import { applyCommand } from '../../core/compute-node/power.ts';
+import { applyAbort, applyRetry, rebuildForRequest, undoesRebuild } from '../../core/compute-node/rebuild/request.ts';
+import { rebuildStateOf } from '../../core/compute-node/rebuild/state.ts';
 import { applyRestoreCommand } from '../../core/compute-node/restore/in-place.ts';
 import { applyRecoverCommand } from '../../core/compute-node/restore/recover.ts';
 import { truncateText } from '../../core/util/truncate.ts';
@@ -19,6 +23,7 @@ import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { isRepeatedCommand, REPEATED_COMMAND } from '../repeated-command.ts';
 import type { VmPorts } from './ports.ts';
 import { findRefusedClaim, findRefusedExpansion, readInPlaceInput } from './restore/in-place.ts';
+import { planRebuild } from './restore/rebuild.ts';
 import { findBackup } from './restore/recover.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
@@ -59,8 +64,15 @@ export async function recordCommand(
 }
 
 async function checkClaims(ports: VmPorts, vm: ComputeNode, command: VmCommand, result: Applied): Promise<Applied> {
-  if (typeof result === 'string' || !isRestoreCommand(command) || result.sequence === vm.status?.recovery?.sequence)
-    return result;
+  if (typeof result === 'string' || isRebuildCommand(command)) return result;
+  if (
+    result.change.recovery?.cause === 'Rebuild' &&
+    result.change.recovery.sequence !== vm.status?.recovery?.sequence
+  ) {
+    const problem = await findRebuildProblem(ports, { ...vm, status: { ...vm.status, ...result.change } } as PlacedVm);
+    return problem === undefined ? result : refuseRebuild(vm, problem);
+  }
+  if (!isRestoreCommand(command) || result.sequence === vm.status?.recovery?.sequence) return result;
   if (result.change.recovery?.phase === 'Cancelled') return result;
   const refusal =
     command.name === 'restore'
@@ -69,19 +81,39 @@ async function checkClaims(ports: VmPorts, vm: ComputeNode, command: VmCommand, 
   return refusal ?? result;
 }
 
+async function findRebuildProblem(ports: VmPorts, vm: PlacedVm): Promise<string | undefined> {
+  const [access, instance] = [ports.clusters.find(vm.status.placement), observeCached(ports, vm)];
+  if (access.kind !== 'connected' || instance.kind !== 'instance') return undefined;
+  return (await planRebuild({ ports, connection: access.connection, vm, instance })).problem;
+}
+
+function refuseRebuild(vm: ComputeNode, problem: string): string {
+  const advice = rebuildStateOf(vm) === 'pending' ? '. To keep the present one, run holdfast vm abort first' : '';
+  return `The root disk cannot be replaced. ${problem}${advice}`;
+}
+
 function eventReasonOf(command: VmCommand): string {
+  if (isRebuildCommand(command)) return 'RebuildCommand';
   if (command.name === 'recover') return 'RecoveryCommand';
   if (isRestoreCommand(command)) return 'RestoreCommand';
   return isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand';
 }
 
 function apply(ports: VmPorts, vm: ComputeNode, command: VmCommand): Applied {
-  if (command.name !== 'recover' && !isMigrationCommand(command) && !isRestoreCommand(command)) {
-    const power = applyCommand(vm, command, ports.nowMs());
-    return typeof power === 'string' ? power : { change: { power }, sequence: power.sequence };
-  }
   const observation = observeCached(ports, vm);
   const instance = observation.kind === 'instance' ? observation : undefined;
+  if (isRebuildCommand(command) || (command.name === 'undoRestore' && undoesRebuild(vm))) {
+    const change = command.name === 'retry' ? applyRetry(vm) : applyAbort(vm, instance, command.name === 'abort');
+    if (typeof change === 'string') return change;
+    return { change, sequence: (change.recovery ?? vm.status?.recovery)?.sequence ?? 0 };
+  }
+  if (command.name !== 'recover' && !isMigrationCommand(command) && !isRestoreCommand(command)) {
+    const power = applyCommand(vm, command, ports.nowMs());
+    if (typeof power === 'string') return power;
+    const change = rebuildForRequest(vm, power);
+    if (typeof change === 'string') return refuseRebuild(vm, change);
+    return { change: { ...change, power }, sequence: power.sequence };
+  }
   if (!isMigrationCommand(command)) {
     const change = isRestoreCommand(command)
       ? applyRestoreCommand(vm, command, instance && readInPlaceInput(ports, vm, instance, command.backup))

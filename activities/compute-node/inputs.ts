@@ -2,6 +2,7 @@
 
 import { networkModeOf } from '../../core/compute-node/defaults.ts';
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
+import { currentBuild } from '../../core/compute-node/rebuild/source.ts';
 import { offersUserData } from '../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { StepError } from '../step-runner.ts';
@@ -18,9 +19,10 @@ const PASSWORD_FIELD = 'spec.passwordSecretRef';
 const PASSWORD = /^([^\p{Cc}\uFFFD]{1,127})\r?\n?$/u;
 
 /** @throws StepError that names the field. */
-export async function readUserData({ client }: VmPorts, { metadata, spec }: ComputeNode): Promise<Buffer | undefined> {
-  if (spec.userDataSecretRef === undefined) return undefined;
-  const data = await readSecretValue(client, FIELD, { ...spec.userDataSecretRef, namespace: metadata.namespace });
+export async function readUserData({ client }: VmPorts, vm: ComputeNode): Promise<Buffer | undefined> {
+  const ref = currentBuild(vm).userDataSecretRef;
+  if (ref === undefined) return undefined;
+  const data = await readSecretValue(client, FIELD, { ...ref, namespace: vm.metadata.namespace });
   if (data.length <= MAX_USER_DATA_BYTES) return data;
   throw new StepError({
     reason: 'UserDataTooLarge',

@@ -13,6 +13,7 @@ import type { PlacedVm, Vm } from '../../core/compute-node/observation.ts';
 import { withoutChange } from '../../core/compute-node/placement/change.ts';
 import { place, stillFits } from '../../core/compute-node/placement/place.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
+import { recordRoot } from '../../core/compute-node/rebuild/record.ts';
 import type { Allocation } from '../../crds/compute/allocation.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { versionOf } from '../../kubernetes/object-identity.ts';
@@ -68,7 +69,8 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string, ke
   };
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
   const ofDisk = { uuid, mac, diskAliases, diskOrigin, ...unused };
-  await writeStatus(ports, vm, { ...vm.status, ...cleared, ...decided, ...ofDisk, placement, migration });
+  const status = { ...vm.status, ...cleared, ...decided, ...ofDisk, placement, migration };
+  await writeStatus(ports, vm, { ...status, root: recordRoot({ ...vm, status }) });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
     message: `Placed on node ${placement.node} of cluster ${placement.cluster}${keptDisk ? `, on its kept disk ${keptDisk}` : ''}`,

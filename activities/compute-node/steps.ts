@@ -35,6 +35,7 @@ import { withQuotaLoans } from './quota-loans.ts';
 import { reserve, reserveChange } from './reserve.ts';
 import { carryDataFiles } from './restore/carry.ts';
 import { exchangeDisks, releaseEarlierDisks } from './restore/in-place.ts';
+import { rebuild } from './restore/rebuild.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
@@ -92,9 +93,11 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     restoreVmDisks: withRestore(restoreDisks),
     deleteVmRestorePod: withRestore(deleteRestorePod),
     completeVmRestore: withRestore(completeRestore),
-    recoverVm: withContext((context) =>
-      staysOnNode(restoreStateOf(context.vm).cause) ? exchangeDisks(context) : oneAtATime(() => recover(context)),
-    ),
+    recoverVm: withContext((context) => {
+      const { cause } = restoreStateOf(context.vm);
+      if (cause === 'rebuild') return rebuild(context);
+      return staysOnNode(cause) ? exchangeDisks(context) : oneAtATime(() => recover(context));
+    }),
     replaceVmObjects: withContext((context) => {
       if (context.vm.status.recovery?.previous) return replaceObjects(context);
       return pendingCarry(context.vm) ? carryDataFiles(context) : releaseEarlierDisks(context);
@@ -158,7 +161,7 @@ async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, ins
 
 /** Deletes what belongs to the placement, and only then frees the reserved resources. */
 async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
-  const { placement, nextPlacement: _next, refusedChange: _refused, ...status } = vm.status;
+  const { placement, root: _root, nextPlacement: _next, refusedChange: _refused, ...status } = vm.status;
   const outcome = findDiskOutcome(ports, provider, vm, instance);
   const unsaved = findUnsavedBackup(vm, instance);
   const keepDisk = keepsDisk(outcome);

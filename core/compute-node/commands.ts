@@ -68,7 +68,16 @@ export interface RestoreCommand extends RestoreCommandInput {
   atMs: number;
 }
 
-export type VmCommand = PowerCommand | MigrationCommand | RecoverCommand | RestoreCommand;
+export const REBUILD_COMMANDS = ['abort', 'retry'] as const;
+export type RebuildCommandName = (typeof REBUILD_COMMANDS)[number];
+
+/** The result's `sequence` is that of `status.recovery`, or 0. */
+export interface RebuildCommand extends Pick<PowerCommandInput, 'by' | 'reason'> {
+  name: RebuildCommandName;
+  atMs: number;
+}
+
+export type VmCommand = PowerCommand | MigrationCommand | RecoverCommand | RestoreCommand | RebuildCommand;
 export type VmCommandInput = PowerCommandInput | MigrationCommandInput | RecoverCommandInput | RestoreCommandInput;
 
 export const VM_COMMANDS: readonly VmCommand['name'][] = [
@@ -76,6 +85,7 @@ export const VM_COMMANDS: readonly VmCommand['name'][] = [
   ...MIGRATION_COMMANDS,
   'recover',
   ...RESTORE_COMMANDS,
+  ...REBUILD_COMMANDS,
 ];
 
 export const isMigrationCommand = (command: VmCommand): command is MigrationCommand =>
@@ -83,6 +93,9 @@ export const isMigrationCommand = (command: VmCommand): command is MigrationComm
 
 export const isRestoreCommand = (command: VmCommand): command is RestoreCommand =>
   RESTORE_COMMANDS.some((name) => name === command.name);
+
+export const isRebuildCommand = (command: VmCommand): command is RebuildCommand =>
+  REBUILD_COMMANDS.some((name) => name === command.name);
 
 /** An accepted command is carried out once `status.power.observedSequence` reaches `sequence` and the phase settles. */
 export type PowerCommandResult = { accepted: true; sequence: number } | { accepted: false; message: string };
@@ -134,9 +147,12 @@ export function parseRecoverCommandInput(value: unknown): RecoverCommandInput | 
 }
 
 /** Like `parsePowerCommandInput`. */
-export function parseRestoreCommandInput(name: RestoreCommandName, value: unknown): RestoreCommandInput | string {
+export function parseRestoreCommandInput(
+  name: RestoreCommandName | RebuildCommandName,
+  value: unknown,
+): RestoreCommandInput | string {
   const input = value ?? {};
-  const isUndo = name === 'undoRestore';
+  const isUndo = name !== 'restore';
   if (typeof input !== 'object' || Array.isArray(input))
     return `The input must be an object such as ${isUndo ? '{"reason":"wrong day"}' : '{"backup":"db-monday"}'}`;
   const fields = [...(isUndo ? [] : ['backup']), 'by', 'reason'];

@@ -13,6 +13,7 @@ import { type Instance, isPlaced, type Vm, type VmObservation } from './observat
 import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedQemu, keepsReplacedAgent } from './pod-updates.ts';
+import { describePendingRebuild, rebuildStateOf } from './rebuild/state.ts';
 import { halted } from './restore/halted.ts';
 import { addressNotApplied } from './static-addresses.ts';
 import { listWarnings } from './warnings.ts';
@@ -26,7 +27,7 @@ export function listConditions(vm: Vm, observation: VmObservation, summary: Summ
     ready(summary),
     placed(vm),
     observation.kind === 'stale' ? stored('Reachable') : reachable(vm, observation),
-    isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired'),
+    rebuildRequired(vm) ?? (isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired')),
     isAgentKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
     addressMayChange(vm),
     addressNotApplied(vm),
@@ -73,6 +74,12 @@ function reachable(vm: Vm, observation: VmObservation): Condition | undefined {
   if (observation.kind === 'unplaced') return undefined;
   const cause = findUnreachable(vm, observation);
   return { type: 'Reachable', status: cause === undefined ? 'True' : 'False', reason: 'Reachable', ...cause };
+}
+
+function rebuildRequired(vm: Vm): Condition | undefined {
+  if (rebuildStateOf(vm) !== 'pending') return undefined;
+  const message = `spec.image or spec.userDataSecretRef has changed, so the next start or restart ${describePendingRebuild(vm)}`;
+  return { type: 'RestartRequired', status: 'True', reason: 'SpecChanged', message };
 }
 
 function restartRequired(vm: Vm, instance: Instance): Condition | undefined {

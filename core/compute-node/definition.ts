@@ -15,6 +15,7 @@ import { toFreezePolicy } from './freeze-status.ts';
 import { guestSizeOf } from './migration/disk-only.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
 import type { GuestConfig, VmDefinition } from './protocol.ts';
+import { currentBuild, isImporting } from './rebuild/source.ts';
 import { pendingRootCopy } from './restore/earlier-disks.ts';
 import { toSshKeysRequest } from './ssh-keys.ts';
 
@@ -26,11 +27,13 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { vcpus, memoryMiB } = guestSizeOf(placement) ?? spec.resources;
   const { cpuModel, dataDisks, readinessProbe }: Partial<Machine> = placement.machine ?? {};
   const mode = placement.machine?.networkMode ?? networkModeOf(vm);
-  const backup = pendingRootCopy(vm) ?? spec.image?.backup;
-  const source = backup === undefined ? spec.image : { backup };
-  const image = status.restore === undefined ? source : undefined;
+  const isRebuilt = isImporting(vm);
+  const backup = isRebuilt ? undefined : (pendingRootCopy(vm) ?? spec.image?.backup);
+  const source = backup === undefined ? currentBuild(vm).image : { backup };
+  const image = status.restore === undefined || isRebuilt ? source : undefined;
   const isImported = image !== undefined && backup === undefined;
-  const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined || tookDiskBack(vm);
+  const hasDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined || tookDiskBack(vm);
+  const requireDisk = hasDisk && !isRebuilt;
   const isStrict = spec.numa.policy === 'SingleNode';
   return {
     name: ownerNameOf(vm),

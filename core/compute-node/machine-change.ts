@@ -6,6 +6,7 @@
 
 import type { Allocation, Machine, Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
+import { type Build } from '../../crds/compute/rebuild.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
@@ -21,6 +22,7 @@ import { ALLOCATION_ANNOTATION } from './names.ts';
 import type { Instance, PlacedVm, StoredVm } from './observation.ts';
 import { hasFirstAllocation, withMachine } from './old-formats.ts';
 import { targetNodeOf } from './pod/node-affinity.ts';
+import { changedIdOf, currentBuild, namedBuild } from './rebuild/source.ts';
 import { withVolumeClaimsOfSpec } from './restore/overrides.ts';
 
 /** A quota can take a moment to notice that the old pod is gone. */
@@ -79,11 +81,16 @@ export function listChangedFields(vm: ComputeNode, { machine }: Allocation): str
 /** Identifies the machine of the spec, and the one that the VM has. */
 export function hashMachines(vm: ComputeNode): { template: string; stable: string } {
   const { spec, status } = vm;
-  const hash = (machine: MachineSpec): string =>
-    shortHash(canonicalJson(describeMachine({ networkMode: networkModeOf(vm), ...machine })));
+  const hash = (machine: MachineSpec, build: Build): string => {
+    const described = describeMachine({ networkMode: networkModeOf(vm), ...machine });
+    return shortHash(canonicalJson({ ...described, source: changedIdOf(vm, build) }));
+  };
   const wanted = { ...spec, ...spec.resources, ...emulatedDevicesOf(spec), ...toMachineCards(vm) };
   const placed = status?.placement?.machine;
-  return { template: hash(wanted), stable: hash(placed ? asApplied(vm, placed) : wanted) };
+  return {
+    template: hash(wanted, namedBuild(vm)),
+    stable: hash(placed ? asApplied(vm, placed) : wanted, currentBuild(vm)),
+  };
 }
 
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>

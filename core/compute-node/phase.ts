@@ -24,6 +24,7 @@ import { ownVmPod } from './pod/own-pod.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
+import { currentBuild } from './rebuild/source.ts';
 import { summarizeCarry } from './restore/carry.ts';
 import { adviseUndo } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
@@ -133,7 +134,7 @@ function summarizeInstance(vm: Vm, instance: Instance, nowMs: number): Summary {
   const { placement } = vm.status;
   const noSandbox = findAttachmentProblem(vm, pod, nowMs) ?? (placement && findMountProblem(vm, placement, pod, nowMs));
   if (noSandbox !== undefined) return { phase: 'Provisioning', ...noSandbox };
-  const problem = findContainerProblem(pod, vm.spec.image?.containerDisk);
+  const problem = findContainerProblem(pod, currentBuild(vm).image?.containerDisk);
   // A failing agent does not stop the guest.
   if (problem !== undefined && agent?.state !== 'running') return failed(problem);
   return agent === undefined ? summarizeUnreported(pod, nowMs) : summarizeAgent(vm, pod, agent, nowMs);

@@ -4,7 +4,7 @@ import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { MAX_MESSAGE_LENGTH } from '../cause.ts';
 import { isReady } from '../pods/predicates.ts';
-import { stampConditions } from '../util/conditions.ts';
+import { findCondition, stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
 import { judgeAttention } from './attention.ts';
@@ -25,6 +25,9 @@ import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObserv
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { applyObservation, applySpec } from './power.ts';
+import { markReady, recordRoot } from './rebuild/record.ts';
+import { followRebuild, rebuildForRequest } from './rebuild/request.ts';
+import { isImporting } from './rebuild/source.ts';
 import { advanceRestore } from './restore/advance.ts';
 import { followFence, recordFence } from './restore/fence.ts';
 import { advanceRecovery } from './restore/recover.ts';
@@ -58,10 +61,11 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const activeCopy = recordActiveCopy(observed, observation);
   const sshKeys = recordSshKeys(stored, observation.kind === 'instance' ? observation.agent : undefined);
   const changed: Vm = { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy, sshKeys } };
-  const requested: Vm = { ...stored, status: { ...changed.status, recovery: followFence(changed, observation) } };
+  const rebuilt = recordRebuild(stored, changed, observation, nowMs);
+  const requested: Vm = { ...stored, status: { ...rebuilt.status, recovery: followFence(rebuilt, observation) } };
   const recovery = advanceRecovery(requested, observation);
   const restore = advanceRestore(changed, observation, options);
-  const status = recordMigration({ ...stored, status: { ...changed.status, restore, recovery } }, observation, options);
+  const status = recordMigration({ ...stored, status: { ...rebuilt.status, restore, recovery } }, observation, options);
   const step = nextStep({ ...stored, status }, observation, nowMs);
   const stepError = keepsStepError(status.stepError?.step, step) ? status.stepError : undefined;
   const proposedPlacement = PLACING_STEPS.has(step) ? status.proposedPlacement : undefined;
@@ -71,7 +75,21 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const conditions = stampConditions(stored, listConditions(vm, observation, summary), nowMs);
   const attention = judgeAttention(vm, { ...summary, isExpected }, conditions, nowMs);
   if (attention !== undefined) conditions.push(attention);
-  return { step, status: { ...vm.status, ...summary, conditions, openstackStatus: toOpenStackStatus(phase, vm) } };
+  const root = findCondition(conditions, 'Ready', 'True') && !isImporting(vm) ? markReady(status.root) : status.root;
+  return {
+    step,
+    status: { ...vm.status, ...summary, root, conditions, openstackStatus: toOpenStackStatus(phase, vm) },
+  };
+}
+
+/** If a request in the spec cannot rebuild the VM, it boots the disk that the VM has. */
+function recordRebuild(stored: ComputeNode, changed: Vm, observation: VmObservation, nowMs: number): Vm {
+  const instance = observation.kind === 'instance' ? observation : undefined;
+  const vm = { ...changed, status: { ...changed.status, root: recordRoot(changed) } };
+  const before = { ...vm, status: { ...vm.status, power: stored.status?.power } };
+  const result = rebuildForRequest(before, applySpec(stored, nowMs));
+  const requested = { ...vm, status: { ...vm.status, ...(typeof result !== 'string' && result) } };
+  return { ...vm, status: { ...requested.status, ...followRebuild(requested, instance) } };
 }
 
 export function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {

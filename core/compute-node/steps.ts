@@ -67,7 +67,7 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
     return confirmedClusterUid(vm, observation) === undefined ? undefined : 'placeVm';
   if (hasSpareRestorePod(vm, observation)) return 'deleteVmRestorePod';
   if (vm.status.recovery?.previous !== undefined) return 'replaceVmObjects';
-  return isLeavingPlacement(vm) ? nextRecoveryStep(observation) : nextInstanceStep(vm, observation, nowMs);
+  return isLeavingPlacement(vm) ? nextRecoveryStep(vm, observation) : nextInstanceStep(vm, observation, nowMs);
 }
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {

@@ -17,6 +17,8 @@ import { listChangedFields } from './machine-change.ts';
 import { AWAITING_DRAIN, explainBlockedDrain, explainDisksLeftOnNode } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
 import { type Instance, isPlaced, type Leftovers, type PlacedVm, type Vm, type VmObservation } from './observation.ts';
+import { listRebuildDisks } from './rebuild/record.ts';
+import { explainAbort } from './rebuild/request.ts';
 import { formatUndoCommand, undoableDisks } from './restore/earlier-disks.ts';
 import { explainReplacedVolumeClaims } from './restore/recover.ts';
 import { explainPartialRestore } from './restore/summary.ts';
@@ -38,6 +40,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   FreezeSuspended: explainSuspendedFreeze,
   SshKeysPending: explainPendingSshKeys,
   CdromUnavailable: explainMissingCd,
+  RebuildAborted: explainAbort,
   ImageIsIso: explainIsoImage,
 };
 
@@ -52,6 +55,7 @@ const HARMLESS_REASONS = new Set([
   'WaitingForClaim',
   'TooManyMigrations',
   'DiskReplaced',
+  'Returning',
   AWAITING_DRAIN,
   WAITING_FOR_CDROM,
 ]);
@@ -112,7 +116,8 @@ function explainNodeRemoval(vm: PlacedVm, instance: Instance): Cause | undefined
 const listNames = (names: string[]): string =>
   names.slice(0, MAX_NAMES).join(', ') + (names.length > MAX_NAMES ? ' and more' : '');
 
-function explainRetainedDisks({ disks }: Leftovers, vm: Vm): Cause | undefined {
+function explainRetainedDisks(leftovers: Leftovers, vm: Vm): Cause | undefined {
+  const disks = leftovers.disks.filter((name) => !listRebuildDisks(vm).includes(name));
   if (disks.length === 0) return undefined;
   const earlier = undoableDisks(vm);
   if (earlier !== undefined && disks.length === 1 && disks[0] === diskName(rootDiskOf(vm, earlier.placement)))

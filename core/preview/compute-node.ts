@@ -5,6 +5,7 @@ import { networkModeOf, requestedStorageOf } from '../compute-node/defaults.ts';
 import { usesExistingDisk } from '../compute-node/disks/disk.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
+import { describePendingRebuild, rebuildStateOf } from '../compute-node/rebuild/state.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { findCondition } from '../util/conditions.ts';
 import { judgeAppliedMember } from './member.ts';
@@ -26,7 +27,9 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
   const stateChange = after.state === 'Running' ? 'start' : 'stop';
   const power = after.state === before.state ? (isRestarted ? 'restart' : 'none') : stateChange;
   const placement = live.status?.placement;
-  const fields = placement === undefined ? [] : listChangedFields(vm, placement);
+  const rebuild = rebuildStateOf(vm) === 'pending' ? describePendingRebuild(vm) : undefined;
+  const changed = placement === undefined ? [] : listChangedFields(vm, placement);
+  const fields = rebuild === undefined ? changed : [...changed, 'spec.image or spec.userDataSecretRef'];
   const member = hasReleaseLabel(vm) ? judgeAppliedMember({ live, applied }, [], nowMs) : undefined;
   const isReleased = member?.state === 'Waiting' || member?.state === 'Pending';
   const appliesAt = findMoment(power, after.state === 'Stopped' || live.status?.phase === 'Stopped', isReleased);
@@ -41,6 +44,7 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
     growsDiskToGiB: (sizeGiB ?? 0) > (live.spec.root.sizeGiB ?? live.status?.rootSizeGiB ?? 0) ? sizeGiB : undefined,
     blockers: [],
     warnings: [
+      ...(rebuild === undefined ? [] : [`The change ${rebuild}.`]),
       ...(fields.includes('spec.resources') ? [`The new size must fit on node ${placement?.node}.`] : []),
       ...(fields.length > 0 && needsSameAddress(vm)
         ? ['The new pod may not get the static address of the guest.']

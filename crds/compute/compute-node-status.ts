@@ -8,6 +8,7 @@ import { addressListSchema } from './cards.ts';
 import { dataDiskFileSchema, diskOriginSchema, MAX_DATA_DISK_FILES, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
 import { migrationSchema } from './migration.ts';
+import { rootStatusSchema } from './rebuild.ts';
 import { recoverySchema } from './recovery.ts';
 import { restoreSchema } from './restore.ts';
 
@@ -125,6 +126,7 @@ export const computeNodeStatusSchema = z
     lastInterruption: interruptionSchema
       .optional()
       .describe('The latest time that the guest lost its power, crashed or was found hung.'),
+    root: rootStatusSchema.optional().describe('What the root disk was built from, and what rebuilds have left.'),
     rootSizeGiB: count.optional().describe('Size of the root disk, rounded up. Known once the VM has booted.'),
     imageSizeGiB: count
       .optional()
@@ -167,7 +169,7 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('The backup or restore that is under way. Other backups, restores and migrations wait for it.'),
     restore: restoreSchema.optional().describe('The latest restore from a repository.'),
-    recovery: recoverySchema.optional().describe('The latest recovery from a dead node, or restore in place.'),
+    recovery: recoverySchema.optional().describe('The latest recovery from a dead node, restore in place or rebuild.'),
     fencedNode: name
       .optional()
       .describe("The VM's node, while that is out of service. It stays if the Node is then deleted."),

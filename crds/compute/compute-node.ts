@@ -17,6 +17,7 @@ import { livenessProbeSchema } from './liveness-probe.ts';
 import { guestOSSchema, networkSchema, numaSchema, resourcesSchema, timeZoneSchema } from './machine.ts';
 import { migrationPolicySchema } from './migration.ts';
 import { readinessProbeSchema } from './readiness-probe.ts';
+import { rebuildRules } from './rebuild.ts';
 import { hasRestoredSpecRule, restoredSpecRules } from './restored-spec.ts';
 import { dnsName, immutable, matching, secretKey } from './rules.ts';
 
@@ -89,7 +90,7 @@ const immutableFields = {
   image: imageSchema
     .optional()
     .describe(
-      'Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except in a VM that is restored from `backup`.',
+      'Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except with `root.onImageChange: Rebuild`, or in a VM that is restored from `backup`.',
     ),
   firmware: z
     .enum(['BIOS', 'UEFI'])
@@ -106,7 +107,9 @@ const immutableFields = {
   hostname: dnsLabel.optional().describe('Host name on the config drive. Defaults to `metadata.name`. Immutable.'),
   userDataSecretRef: userDataSchema
     .optional()
-    .describe('User data on the config drive. It is copied when the VM is provisioned. Immutable.'),
+    .describe(
+      'User data on the config drive. It is copied when the VM is provisioned or rebuilt. Immutable, except with `root.onImageChange: Rebuild`.',
+    ),
   passwordSecretRef: passwordSchema
     .optional()
     .describe(
@@ -252,7 +255,7 @@ export const computeNodeSpecSchema = withRules(
   }),
   [
     ...Object.keys(immutableFields)
-      .filter((field) => !hasRestoredSpecRule(field))
+      .filter((field) => !hasRestoredSpecRule(field) && field !== 'userDataSecretRef')
       .map(immutable),
     {
       cel: 'has(self.image) || has(self.root) && (has(self.root.disk) || has(self.root.claimName))',
@@ -267,6 +270,13 @@ export const computeNodeSpecSchema = withRules(
       reason: 'FieldValueRequired',
       fieldPath: '.root.sizeGiB',
       isValid: ({ image, root }) => !image?.empty || root.sizeGiB !== undefined,
+    },
+    {
+      cel: "!has(self.image) || !has(self.image.empty) || !self.image.empty || !has(self.root.onImageChange) || self.root.onImageChange != 'Rebuild'",
+      message: 'Rebuild needs an image, and cannot be combined with image.empty.',
+      reason: 'FieldValueInvalid',
+      fieldPath: '.root.onImageChange',
+      isValid: ({ image, root }) => !image?.empty || root.onImageChange !== 'Rebuild',
     },
     needsReachableGuest('readinessProbe'),
     needsReachableGuest('livenessProbe'),
@@ -293,6 +303,7 @@ export const computeNodeDefinition: KindDefinition = {
   status: computeNodeStatusSchema,
   rules: [
     ...restoredSpecRules,
+    ...rebuildRules,
     ...defaultRules,
     dataDiskSizeRule,
     {

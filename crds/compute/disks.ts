@@ -40,6 +40,12 @@ export const rootSchema = withRules(
     storageClassName: dnsName
       .optional()
       .describe("StorageClass of a new claim. Defaults to the cluster's default. Immutable once the VM has a disk."),
+    onImageChange: z
+      .enum(['Refuse', 'Rebuild'])
+      .optional()
+      .describe(
+        'Defaults to `Refuse`. With `Rebuild`, `image` and `userDataSecretRef` can change, and the next requested start or restart replaces the root disk. The data disks stay.',
+      ),
     disk: dnsName
       .optional()
       .describe(
@@ -65,6 +71,13 @@ export const rootSchema = withRules(
       reason: 'FieldValueInvalid',
       fieldPath: '.claimName',
       isValid: ({ disk, claimName }) => disk === undefined || claimName === undefined,
+    },
+    {
+      cel: "!has(self.onImageChange) || self.onImageChange != 'Rebuild' || !has(self.disk) && !has(self.claimName)",
+      message: 'Rebuild cannot replace the existing disk of root.disk or root.claimName.',
+      reason: 'FieldValueInvalid',
+      fieldPath: '.onImageChange',
+      isValid: ({ onImageChange, disk, claimName }) => onImageChange !== 'Rebuild' || (disk ?? claimName) === undefined,
     },
     // restored-spec.ts has the rules for storageClassName and disk, and default-rules.ts that for storage.
     immutable('claimName'),

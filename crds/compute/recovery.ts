@@ -5,6 +5,7 @@ import { count, timestamp } from '../primitives.ts';
 import { describedAt } from '../structural.ts';
 import { otherPlacementSchema } from './allocation.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES, MAX_DATA_DISKS } from './disks.ts';
+import { otherBuildSchema } from './rebuild.ts';
 import { restoreSchema } from './restore.ts';
 
 const name = z.string().max(253);
@@ -35,6 +36,8 @@ const earlierDisksSchema = z.object({
     .describe(
       'The data disks beside that root disk that are yet to be copied to the current one. No guest boots meanwhile.',
     ),
+  build: otherBuildSchema.optional().describe('What that root disk was built from.'),
+  isOfRebuild: z.boolean().optional().describe('True if a rebuild or its abort has replaced it.'),
   isReleased: z.boolean().optional().describe('True once the VM has released these disks.'),
   restore: describedAt('status.restore', restoreSchema)
     .optional()
@@ -50,11 +53,13 @@ const earlierDisksSchema = z.object({
 export const recoverySchema = z.object({
   sequence: count.describe('Increases with each recovery.'),
   cause: z
-    .enum(['Restore', 'Undo'])
+    .enum(['Restore', 'Undo', 'Rebuild'])
     .optional()
     .describe(
-      '`Restore` for a restore in place, and `Undo` for `holdfast vm undo-restore`. Absent for a recovery from a dead node.',
+      '`Restore` for a restore in place, `Undo` for `holdfast vm undo-restore`, and `Rebuild` for a rebuild or its abort. Absent for a recovery from a dead node.',
     ),
+  target: name.optional().describe('For a rebuild: a hash of the image and user data that it is for.'),
+  isChecked: z.boolean().optional().describe('For a rebuild: true once the guest may be shut down.'),
   isAutomatic: z.boolean().optional().describe('True if Holdfast began the recovery, because the node was fenced.'),
   node: name.describe('The node that the VM was on.'),
   backup: name.optional().describe('The ComputeNodeBackup for the disks that are replaced.'),
@@ -63,13 +68,14 @@ export const recoverySchema = z.object({
     .describe(
       '`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned.',
     ),
-  message: z.string().max(4096).optional().describe('Why a restore in place, or an automatic recovery, was cancelled.'),
+  message: z.string().max(4096).optional().describe('Why it was cancelled, or which disk a rebuild has chosen.'),
   lastCommandAt: timestamp.describe(
     'Time of the latest command, or 1970 before the first. Earlier commands are not applied again.',
   ),
   previous: otherPlacementSchema
     .optional()
     .describe('The previous placement, kept until its Secret and PodDisruptionBudget are deleted.'),
+  previousSource: name.optional().describe('After a rebuild: a hash of the image and user data of `previous`.'),
   isPreviousUnused: z.boolean().optional().describe('True if `previous` was an earlier attempt, which never booted.'),
   powerSequence: count
     .optional()

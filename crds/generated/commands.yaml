@@ -62,8 +62,8 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.verb == 'restart' && self.target.kind in ["GameDeployment","GameStatefulSet","PlayerGuard"]) || self.target.kind != 'PlayerGuard' && (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
-                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, a PlayerGuard takes restart, a workload takes the other verbs, and a game workload also restart.
+                - rule: (self.verb == 'restart' && self.target.kind in ["GameDeployment","GameStatefulSet","PlayerGuard"]) || self.target.kind != 'PlayerGuard' && (self.verb in ["abort","retry"] || (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"]))
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore, undoRestore, abort or retry, a PlayerGuard restart, a workload the rollout verbs, and a game workload also restart.
                   reason: FieldValueInvalid
                   fieldPath: .verb
                 - rule: "!has(self.podUid) || self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"] && has(self.pod)"

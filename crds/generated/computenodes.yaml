@@ -48,8 +48,8 @@ spec:
           type: object
           required: [spec]
           x-kubernetes-validations:
-            - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)) || has(self.spec.image) && has(self.spec.image.backup) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup)"
-              message: The field image is immutable.
+            - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)) || has(self.spec.image) && has(self.spec.image.backup) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup || has(self.spec.image) && !has(self.spec.image.backup) && !(has(oldSelf.spec.image) && has(oldSelf.spec.image.backup)) && ((has(oldSelf.spec.root.onImageChange) && oldSelf.spec.root.onImageChange == 'Rebuild') && !(has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') || (has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') && has(self.spec.image) && (has(self.spec.image.containerDisk) || has(self.spec.image.url))))"
+              message: The field image is immutable, unless root.onImageChange is Rebuild and the image has a containerDisk or a url.
               reason: FieldValueInvalid
               fieldPath: .spec.image
             - rule: "(has(self.spec.uuid) ? has(oldSelf.spec.uuid) && self.spec.uuid == oldSelf.spec.uuid : !has(oldSelf.spec.uuid)) || (!has(self.spec.uuid) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
@@ -68,6 +68,18 @@ spec:
               message: The field storageClassName is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.root.storageClassName
+            - rule: "(has(self.spec.userDataSecretRef) ? has(oldSelf.spec.userDataSecretRef) && self.spec.userDataSecretRef == oldSelf.spec.userDataSecretRef : !has(oldSelf.spec.userDataSecretRef)) || (has(oldSelf.spec.root.onImageChange) && oldSelf.spec.root.onImageChange == 'Rebuild') && !(has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') || (has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') && has(self.spec.image) && (has(self.spec.image.containerDisk) || has(self.spec.image.url))"
+              message: The field userDataSecretRef is immutable, unless root.onImageChange is Rebuild and the image has a containerDisk or a url.
+              reason: FieldValueInvalid
+              fieldPath: .spec.userDataSecretRef
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.root) || !((has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') || (has(oldSelf.spec.root.onImageChange) && oldSelf.spec.root.onImageChange == 'Rebuild')) || (has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) && (has(self.spec.userDataSecretRef) ? has(oldSelf.spec.userDataSecretRef) && self.spec.userDataSecretRef == oldSelf.spec.userDataSecretRef : !has(oldSelf.spec.userDataSecretRef))"
+              message: The status does not say yet what the root disk was built from. Apply this again once the upgraded controller has seen the VM.
+              reason: FieldValueInvalid
+              fieldPath: .spec.image
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.placement) || !has(oldSelf.status.root) || (has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') || !(has(oldSelf.spec.root.onImageChange) && oldSelf.spec.root.onImageChange == 'Rebuild') || !has(oldSelf.status.root.current.image) && !has(oldSelf.status.root.current.imageId) || has(self.spec.image) && has(oldSelf.status.root.current.image) && (has(self.spec.image.containerDisk) ? has(oldSelf.status.root.current.image.containerDisk) && self.spec.image.containerDisk == oldSelf.status.root.current.image.containerDisk : !has(oldSelf.status.root.current.image.containerDisk)) && (has(self.spec.image.sha256) ? has(oldSelf.status.root.current.image.sha256) && self.spec.image.sha256 == oldSelf.status.root.current.image.sha256 : !has(oldSelf.status.root.current.image.sha256)) && (has(self.spec.userDataSecretRef) ? has(oldSelf.status.root.current.userDataSecretRef) && self.spec.userDataSecretRef.name == oldSelf.status.root.current.userDataSecretRef.name && self.spec.userDataSecretRef.key == oldSelf.status.root.current.userDataSecretRef.key : !has(oldSelf.status.root.current.userDataSecretRef))"
+              message: The root disk is from another image or user data. To leave Rebuild, restart the VM first, or set them as in status.root.current.
+              reason: FieldValueInvalid
+              fieldPath: .spec.root.onImageChange
             - rule: "(!has(oldSelf.status) || !has(oldSelf.status.placement) || has(oldSelf.status.rootStorage) && oldSelf.status.placement.state != 'Bound') || (has(self.spec.root.storage) ? self.spec.root.storage : '') == (has(oldSelf.spec.root.storage) ? oldSelf.spec.root.storage : '') || (has(self.spec.root.storage) ? self.spec.root.storage : (has(oldSelf.status) && has(oldSelf.status.rootStorage) ? oldSelf.status.rootStorage : 'NodeLocal')) == (has(oldSelf.status) && has(oldSelf.status.rootStorage) ? oldSelf.status.rootStorage : (has(oldSelf.spec.root.storage) ? oldSelf.spec.root.storage : 'NodeLocal'))"
               message: The field storage is immutable once the VM has a disk.
               reason: FieldValueInvalid
@@ -112,10 +124,6 @@ spec:
                   message: The field hostname is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .hostname
-                - rule: "has(self.userDataSecretRef) ? has(oldSelf.userDataSecretRef) && self.userDataSecretRef == oldSelf.userDataSecretRef : !has(oldSelf.userDataSecretRef)"
-                  message: The field userDataSecretRef is immutable.
-                  reason: FieldValueInvalid
-                  fieldPath: .userDataSecretRef
                 - rule: "has(self.passwordSecretRef) ? has(oldSelf.passwordSecretRef) && self.passwordSecretRef == oldSelf.passwordSecretRef : !has(oldSelf.passwordSecretRef)"
                   message: The field passwordSecretRef is immutable.
                   reason: FieldValueInvalid
@@ -132,6 +140,10 @@ spec:
                   message: An empty disk must have a root.sizeGiB.
                   reason: FieldValueRequired
                   fieldPath: .root.sizeGiB
+                - rule: "!has(self.image) || !has(self.image.empty) || !self.image.empty || !has(self.root.onImageChange) || self.root.onImageChange != 'Rebuild'"
+                  message: Rebuild needs an image, and cannot be combined with image.empty.
+                  reason: FieldValueInvalid
+                  fieldPath: .root.onImageChange
                 - rule: "!has(self.readinessProbe) || !has(self.network.mode) || self.network.mode != 'Attached'"
                   message: A probe cannot reach a guest in network mode Attached.
                   reason: FieldValueInvalid
@@ -179,6 +191,10 @@ spec:
                       message: Only one of disk and claimName may be set.
                       reason: FieldValueInvalid
                       fieldPath: .claimName
+                    - rule: "!has(self.onImageChange) || self.onImageChange != 'Rebuild' || !has(self.disk) && !has(self.claimName)"
+                      message: Rebuild cannot replace the existing disk of root.disk or root.claimName.
+                      reason: FieldValueInvalid
+                      fieldPath: .onImageChange
                     - rule: "has(self.claimName) ? has(oldSelf.claimName) && self.claimName == oldSelf.claimName : !has(oldSelf.claimName)"
                       message: The field claimName is immutable.
                       reason: FieldValueInvalid
@@ -202,6 +218,10 @@ spec:
                         - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                           message: The name must contain only lower case letters, digits, - and dots.
                           reason: FieldValueInvalid
+                    onImageChange:
+                      description: Defaults to `Refuse`. With `Rebuild`, `image` and `userDataSecretRef` can change, and the next requested start or restart replaces the root disk. The data disks stay.
+                      type: string
+                      enum: [Refuse, Rebuild]
                     disk:
                       description: A disk of this namespace from `holdfast get disks`, to use instead of a new one. The name stays valid when the VM moves. The disk is kept when the VM is deleted. Immutable.
                       type: string
@@ -844,7 +864,7 @@ spec:
                       description: If true, each vCPU is pinned to a host CPU that no other VM is pinned to, and is not overcommitted.
                       type: boolean
                 image:
-                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except in a VM that is restored from `backup`.
+                  description: "Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except with `root.onImageChange: Rebuild`, or in a VM that is restored from `backup`."
                   type: object
                   x-kubernetes-validations:
                     - rule: "has(self.empty) && self.empty ? !has(self.containerDisk) && !has(self.url) : (has(self.containerDisk) ? !has(self.url) : has(self.url) || has(self.backup))"
@@ -952,7 +972,7 @@ spec:
                       message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
                       reason: FieldValueInvalid
                 userDataSecretRef:
-                  description: User data on the config drive. It is copied when the VM is provisioned. Immutable.
+                  description: "User data on the config drive. It is copied when the VM is provisioned or rebuilt. Immutable, except with `root.onImageChange: Rebuild`."
                   type: object
                   required: [name]
                   properties:
@@ -1377,6 +1397,188 @@ spec:
                       type: string
                       maxLength: 4096
                       description: Human-readable cause.
+                root:
+                  description: What the root disk was built from, and what rebuilds have left.
+                  type: object
+                  required: [current, firstId]
+                  properties:
+                    current:
+                      type: object
+                      description: What the root disk was built from.
+                      properties:
+                        image:
+                          description: Its image. For its fields, see `spec.image`.
+                          type: object
+                          properties:
+                            containerDisk:
+                              type: string
+                              maxLength: 512
+                            pullSecretName:
+                              type: string
+                              maxLength: 253
+                            url:
+                              type: string
+                              maxLength: 2048
+                            sha256:
+                              type: string
+                              maxLength: 64
+                            caBundle:
+                              type: string
+                              maxLength: 32768
+                            proxy:
+                              type: string
+                              maxLength: 512
+                            empty:
+                              type: boolean
+                        imageId:
+                          description: A hash of its image, if only that is known.
+                          type: string
+                          maxLength: 253
+                        userDataSecretRef:
+                          description: Its user data. For its fields, see `spec.userDataSecretRef`.
+                          type: object
+                          required: [name, key]
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 253
+                            key:
+                              type: string
+                              maxLength: 253
+                        isImporting:
+                          description: True from a rebuild until the first boot.
+                          type: boolean
+                        wasReady:
+                          description: True once the guest has been ready on it.
+                          type: boolean
+                        isAborted:
+                          description: True if an abort has taken the VM off it.
+                          type: boolean
+                    previous:
+                      description: The root disk that a rebuild has kept.
+                      type: object
+                      required: [build, node, instanceId, replacedAt, boots]
+                      properties:
+                        build:
+                          description: What it was built from. For its fields, see `status.root.current`.
+                          type: object
+                          properties:
+                            image:
+                              type: object
+                              properties:
+                                containerDisk:
+                                  type: string
+                                  maxLength: 512
+                                pullSecretName:
+                                  type: string
+                                  maxLength: 253
+                                url:
+                                  type: string
+                                  maxLength: 2048
+                                sha256:
+                                  type: string
+                                  maxLength: 64
+                                caBundle:
+                                  type: string
+                                  maxLength: 32768
+                                proxy:
+                                  type: string
+                                  maxLength: 512
+                                empty:
+                                  type: boolean
+                            imageId:
+                              type: string
+                              maxLength: 253
+                            userDataSecretRef:
+                              type: object
+                              required: [name, key]
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  maxLength: 253
+                            isImporting:
+                              type: boolean
+                            wasReady:
+                              type: boolean
+                            isAborted:
+                              type: boolean
+                        node:
+                          type: string
+                          maxLength: 253
+                          description: The node on which the VM left it.
+                        instanceId:
+                          type: string
+                          maxLength: 253
+                          description: See `placement`.
+                        adoptedBy:
+                          description: See `placement`.
+                          type: string
+                          maxLength: 253
+                        diskId:
+                          description: See `placement`.
+                          type: string
+                          maxLength: 253
+                        claimName:
+                          description: See `placement`.
+                          type: string
+                          maxLength: 253
+                        replacedAt:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: When the VM left it.
+                        boots:
+                          type: integer
+                          description: Number of its boots.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        rootSizeGiB:
+                          description: Its size, rounded up.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        dataDiskFiles:
+                          description: The data disks beside it.
+                          maxItems: 32
+                          type: array
+                          items:
+                            type: object
+                            required: [name, sizeGiB]
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 20
+                                description: Name of the data disk.
+                              sizeGiB:
+                                type: integer
+                                description: Its size, rounded up.
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
+                    firstId:
+                      type: string
+                      maxLength: 253
+                      description: A hash of the VM's first image and user data.
+                    abortedId:
+                      description: That of the image and user data that the VM declines after an abort.
+                      type: string
+                      maxLength: 253
+                    returnsTo:
+                      description: That of the ones to which an abort has yet to take the VM.
+                      type: string
+                      maxLength: 253
+                    spentDisks:
+                      description: The latest root disks that rebuilds gave up.
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
                 rootSizeGiB:
                   description: Size of the root disk, rounded up. Known once the VM has booted.
                   type: integer
@@ -2993,7 +3195,7 @@ spec:
                       maxLength: 64
                       format: date-time
                 recovery:
-                  description: The latest recovery from a dead node, or restore in place.
+                  description: The latest recovery from a dead node, restore in place or rebuild.
                   type: object
                   required: [sequence, node, phase, lastCommandAt]
                   properties:
@@ -3004,9 +3206,16 @@ spec:
                       maximum: 2147483647
                       format: int32
                     cause:
-                      description: "`Restore` for a restore in place, and `Undo` for `holdfast vm undo-restore`. Absent for a recovery from a dead node."
+                      description: "`Restore` for a restore in place, `Undo` for `holdfast vm undo-restore`, and `Rebuild` for a rebuild or its abort. Absent for a recovery from a dead node."
                       type: string
-                      enum: [Restore, Undo]
+                      enum: [Restore, Undo, Rebuild]
+                    target:
+                      description: "For a rebuild: a hash of the image and user data that it is for."
+                      type: string
+                      maxLength: 253
+                    isChecked:
+                      description: "For a rebuild: true once the guest may be shut down."
+                      type: boolean
                     isAutomatic:
                       description: True if Holdfast began the recovery, because the node was fenced.
                       type: boolean
@@ -3023,7 +3232,7 @@ spec:
                       enum: [Pending, Placed, Cancelled]
                       description: "`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned."
                     message:
-                      description: Why a restore in place, or an automatic recovery, was cancelled.
+                      description: Why it was cancelled, or which disk a rebuild has chosen.
                       type: string
                       maxLength: 4096
                     lastCommandAt:
@@ -3247,6 +3456,10 @@ spec:
                           type: string
                           maxLength: 64
                           format: date-time
+                    previousSource:
+                      description: "After a rebuild: a hash of the image and user data of `previous`."
+                      type: string
+                      maxLength: 253
                     isPreviousUnused:
                       description: True if `previous` was an earlier attempt, which never booted.
                       type: boolean
@@ -3537,6 +3750,55 @@ spec:
                           items:
                             type: string
                             maxLength: 253
+                        build:
+                          description: What that root disk was built from. For its fields, see `status.root.current`.
+                          type: object
+                          properties:
+                            image:
+                              type: object
+                              properties:
+                                containerDisk:
+                                  type: string
+                                  maxLength: 512
+                                pullSecretName:
+                                  type: string
+                                  maxLength: 253
+                                url:
+                                  type: string
+                                  maxLength: 2048
+                                sha256:
+                                  type: string
+                                  maxLength: 64
+                                caBundle:
+                                  type: string
+                                  maxLength: 32768
+                                proxy:
+                                  type: string
+                                  maxLength: 512
+                                empty:
+                                  type: boolean
+                            imageId:
+                              type: string
+                              maxLength: 253
+                            userDataSecretRef:
+                              type: object
+                              required: [name, key]
+                              properties:
+                                name:
+                                  type: string
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  maxLength: 253
+                            isImporting:
+                              type: boolean
+                            wasReady:
+                              type: boolean
+                            isAborted:
+                              type: boolean
+                        isOfRebuild:
+                          description: True if a rebuild or its abort has replaced it.
+                          type: boolean
                         isReleased:
                           description: True once the VM has released these disks.
                           type: boolean

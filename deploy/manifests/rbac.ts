@@ -57,7 +57,7 @@ export const RELEASE_MEMBER_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry', 'resume', 'promote']),
   rule('apps', ['deployments'], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry', 'resume', 'promote']),
   rule('apps', ['replicasets'], WATCH),
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'restart']),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'restart', 'abort', 'retry']),
   rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'create']),
 ];
 

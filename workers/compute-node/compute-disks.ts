@@ -15,6 +15,7 @@ import { hasDiskFinalizer, isErasureRequested } from '../../core/compute-node/di
 import { describeFullNode, FREE_SPACE } from '../../core/compute-node/disks/full-node.ts';
 import { dateLosses, findNodeWarning } from '../../core/compute-node/disks/node-loss.ts';
 import { DISK_FINALIZER } from '../../core/compute-node/names.ts';
+import { isSpent } from '../../core/compute-node/rebuild/spent.ts';
 import { setFinalizer } from '../../core/deletion/finalizer.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
@@ -86,6 +87,7 @@ export function syncComputeDisks(ports: ErasurePorts): () => void {
     return [
       ...writes.map((write): Work => ({ name: keyOf(write.object), run: (signal) => carryOut(ports, write, signal) })),
       ...observation.clusters.flatMap((each) => [
+        ...eraseSpentDisks(ports, each),
         ...planErasures(ports, each),
         ...planVolumes(ports, each),
         ...warnOfFullNodes(ports, each),
@@ -142,6 +144,18 @@ async function update(
   // A mutating webhook can change fields. As a success, the write would be repeated without backoff.
   if (!hasSameSpec(stored, object)) throw new Error('the API server stored a different spec');
   return stored;
+}
+
+/** Deletes their ComputeDisks, as a person would, so the erasure has the same checks and the same audit. */
+function eraseSpentDisks({ client, computeNodes }: DiskPorts, { disks }: ClusterDisks): Work[] {
+  return disks.flatMap(({ listed, ...kept }): Work[] => {
+    if (listed === undefined || isTerminating(listed) || !hasDiskFinalizer(listed)) return [];
+    if (!isSpent(kept, (namespace) => computeNodes.in(namespace).list())) return [];
+    const { uid, resourceVersion } = listed.metadata;
+    const run = async (signal: AbortSignal): Promise<void> =>
+      void (await remove(client, computeDisks, listed.metadata, { uid, resourceVersion, signal }));
+    return [{ name: `spent/${keyOf(listed)}`, run }];
+  });
 }
 
 function warnOfFullNodes({ recorder }: DiskPorts, { cluster, connection, disks }: ClusterDisks): Work[] {

@@ -51,7 +51,8 @@ export function receiveCommands(): QueuedCommand[] {
 
 function parseInput(name: Name, payload: unknown): object | string {
   if (name === 'recover') return parseRecoverCommandInput(payload);
-  if (name === 'restore' || name === 'undoRestore') return parseRestoreCommandInput(name, payload);
+  if (name === 'restore' || name === 'undoRestore' || name === 'abort' || name === 'retry')
+    return parseRestoreCommandInput(name, payload);
   return name === 'migrate' || name === 'abortMigration'
     ? parseMigrationCommandInput(name, payload)
     : parsePowerCommandInput(payload);

@@ -14,6 +14,7 @@ import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { ownTaskPod } from '../../../core/compute-node/pod/own-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
+import { isImporting } from '../../../core/compute-node/rebuild/source.ts';
 import {
   onEarlierDisks,
   pendingRootCopy,
@@ -64,7 +65,7 @@ export class VmDisks {
     const { claimName, diskId } = rootDiskOf(vm, placement);
     if (diskId !== undefined && !hasNoDiskYet(vm)) await stopErasure(this.#client, diskId);
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
-      const replaced = pendingRootCopy(vm) && reservedEarlierDisks(vm);
+      const replaced = (pendingRootCopy(vm) || isImporting(vm)) && reservedEarlierDisks(vm);
       if (replaced) await this.prepareTarget(onEarlierDisks(vm, replaced), vm);
       else if (vm.status.bootCount > 0 || hasEarlierDisk(vm)) throw goneError('spec.root', claimName);
       else await this.#createClaim(vm);

@@ -1,4 +1,5 @@
 /** The objects that a VM's pod depends on. None has an owner reference, so the garbage collector cannot delete a disk. */
+
 import { toGuestConfig } from '../../../core/compute-node/definition.ts';
 import { rootVolumeClaimMarks } from '../../../core/compute-node/disks/protection.ts';
 import { rootRoomGiB, rootVolumeClaimGiB } from '../../../core/compute-node/disks/volume-claim-size.ts';
@@ -13,6 +14,7 @@ import {
 import type { PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { KubernetesObject, ObjectMeta, Secret } from '../../../crds/kubernetes.ts';
+import { pickKeptUserData } from './user-data.ts';
 
 type Manifest = KubernetesObject & Record<string, unknown>;
 
@@ -29,8 +31,10 @@ export function renderSecret(
   vm: PlacedVm,
   userData: Buffer | undefined,
   password: string | undefined,
+  inherited?: Secret['data'],
 ): Secret & Manifest {
   const data = {
+    ...pickKeptUserData(vm, inherited),
     [GUEST_CONFIG_KEY]: Buffer.from(JSON.stringify({ ...toGuestConfig(vm), password })).toString('base64'),
     ...(userData === undefined ? {} : { [USER_DATA_KEY]: userData.toString('base64') }),
   };

@@ -6,7 +6,6 @@ import { asPeer } from '../../../core/compute-node/migration/peer.ts';
 import { asReservation } from '../../../core/compute-node/migration/reattach.ts';
 import { reservationOf } from '../../../core/compute-node/migration/record.ts';
 import { bypassesScheduler } from '../../../core/compute-node/migration/steps.ts';
-import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import {
   deliveredSequence,
   type Instance,
@@ -38,6 +37,7 @@ import { VmDisks } from './disks.ts';
 import { prepareNamespace } from './namespace.ts';
 import { instanceMetadata, isBudgetIntact, renderDisruptionBudget, renderSecret } from './objects.ts';
 import { readPowerStatus } from './reports.ts';
+import { decodeUserData } from './user-data.ts';
 
 /** Lets the agent record the shutdown. */
 const AGENT_SHUTDOWN_SECONDS = 5;
@@ -99,13 +99,7 @@ export class QemuProvider implements VmProvider {
     const { runtime } = instance;
     if (runtime === undefined) return;
     await prepareNamespace(this.#client, vm.metadata.namespace ?? '');
-    // The copy outlives the pod, so the user's Secret is needed only once.
-    if ((await findObject(this.#client, secrets, instanceMetadata(vm))) === undefined)
-      await ensure(
-        this.#client,
-        secrets,
-        renderSecret(vm, await this.#inheritUserData(asReservation(vm), read), await read.password()),
-      );
+    await this.#createSecret(vm, asReservation(vm), read);
     await this.#disks.prepare(vm);
     await ensure(this.#client, podDisruptionBudgets, renderDisruptionBudget(vm));
     const placement = upcomingPlacement(vm);
@@ -124,14 +118,16 @@ export class QemuProvider implements VmProvider {
 
   async createTarget(source: PlacedVm, target: PlacedVm, instance: Instance, read: SecretReader): Promise<void> {
     if (target.status.placement.state === 'Reserved') await this.#disks.prepareTarget(source, target);
-    await this.create(target, instance, { ...read, userData: () => this.#inheritUserData(source, read) });
+    if (instance.runtime !== undefined) await this.#createSecret(target, source, read);
+    await this.create(target, instance, read);
   }
 
-  async #inheritUserData(source: PlacedVm | undefined, read: SecretReader): Promise<Buffer | undefined> {
+  /** The copy outlives the pod, so the user's Secret is needed only once. */
+  async #createSecret(vm: PlacedVm, source: PlacedVm | undefined, read: SecretReader): Promise<void> {
+    if ((await findObject(this.#client, secrets, instanceMetadata(vm))) !== undefined) return;
     const secret = source && (await findObject(this.#client, secrets, instanceMetadata(source)));
-    if (secret === undefined) return read.userData();
-    const userData = secret.data?.[USER_DATA_KEY];
-    return userData === undefined ? undefined : Buffer.from(userData, 'base64');
+    const userData = secret === undefined ? await read.userData() : decodeUserData(secret.data);
+    await ensure(this.#client, secrets, renderSecret(vm, userData, await read.password(), secret?.data));
   }
 
   async update(vm: PlacedVm, instance: Instance): Promise<void> {

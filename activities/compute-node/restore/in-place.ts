@@ -1,9 +1,11 @@
 /** Carries out the steps of a restore in place, and of its undoing. */
+
 import { randomUUID } from 'node:crypto';
 import { indexHolders, listDisksOf, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { replacementAccessModes } from '../../../core/compute-node/disks/sharing.ts';
 import { DISK_OWNER_ANNOTATION, instanceName } from '../../../core/compute-node/names.ts';
-import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
+import { type Instance, isPlaced, type PlacedVm, type StoredVm } from '../../../core/compute-node/observation.ts';
+import { settleRoot } from '../../../core/compute-node/rebuild/record.ts';
 import { findUndoShortageGiB } from '../../../core/compute-node/restore/carry.ts';
 import {
   describeEarlierDisks,
@@ -26,6 +28,7 @@ import { findUndoProblem } from '../../../core/compute-node/restore/undo-check.t
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { parseObject } from '../../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { type EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -64,29 +67,38 @@ export async function findRefusedClaim(
 ): Promise<string | undefined> {
   const backup = findBackup(ports, vm, name);
   if (backup === undefined || !isPlaced(vm) || restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
-  const access = ports.clusters.find(vm.status.placement);
-  if (access.kind !== 'connected') return undefined;
-  const { client } = access.connection;
-  const { namespace } = vm.metadata;
-  for (const { volume } of listDisksIn(vm, backup).filter(({ isBesideRoot }) => !isBesideRoot)) {
-    const claim = await findObject(client, persistentVolumeClaims, { namespace, name: volume });
-    if (claim === undefined) continue;
-    const { accessModes, storageClassName, volumeMode, resources } = claim.spec ?? {};
-    const spec = { accessModes: replacementAccessModes(accessModes), storageClassName, volumeMode, resources };
-    try {
-      const metadata = { namespace, name: instanceName(vm.metadata.name, randomUUID()) };
-      await client.create(persistentVolumeClaims, { metadata, spec }, { dryRun: true });
-    } catch (error) {
-      if (!isApiError(error, 'forbidden')) throw error;
-      return `The restore needs a second claim beside ${volume}, which is refused: ${error.message}`;
-    }
+  for (const { volume, isBesideRoot } of listDisksIn(vm, backup)) {
+    const refusal = isBesideRoot ? undefined : await findRefusedCopy(ports, vm, volume);
+    if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
+export async function findRefusedCopy(ports: VmPorts, vm: StoredVm, name: string): Promise<string | undefined> {
+  const access = ports.clusters.find(vm.status.placement);
+  if (access.kind !== 'connected') return undefined;
+  const { client } = access.connection;
+  const { namespace } = vm.metadata;
+  const claim = await findObject(client, persistentVolumeClaims, { namespace, name });
+  if (claim === undefined) return undefined;
+  const { accessModes, storageClassName, volumeMode, resources } = claim.spec ?? {};
+  const spec = { accessModes: replacementAccessModes(accessModes), storageClassName, volumeMode, resources };
+  try {
+    const metadata = { namespace, name: instanceName(vm.metadata.name, randomUUID()) };
+    await client.create(persistentVolumeClaims, { metadata, spec }, { dryRun: true });
+    return undefined;
+  } catch (error) {
+    if (!isApiError(error, 'forbidden')) throw error;
+    return `The VM needs a second claim beside ${name}, which is refused: ${error.message}`;
+  }
+}
+
 /** Finds, while the guest still runs, that the claim to which an undo returns cannot hold the data disks. */
-export async function findRefusedExpansion(ports: VmPorts, vm: ComputeNode): Promise<string | undefined> {
-  const earlier = undoableDisks(vm);
+export async function findRefusedExpansion(
+  ports: VmPorts,
+  vm: ComputeNode,
+  earlier: EarlierDisks | undefined = undoableDisks(vm),
+): Promise<string | undefined> {
   if (earlier === undefined || !isPlaced(vm) || restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
   const access = ports.clusters.find(vm.status.placement);
   const { claimName: name } = rootDiskOf(vm, earlier.placement);
@@ -117,7 +129,8 @@ export async function exchangeDisks(context: StepContext): Promise<void> {
   if (recovery === undefined) return;
   const input = readInPlaceInput(ports, vm, instance, recovery.backup);
   const isUndo = restoreStateOf(vm).cause === 'undo';
-  const problem = findProblem(vm, recovery, input) ?? (isUndo ? await keepEarlierRoot(context) : undefined);
+  const problem =
+    findProblem(vm, recovery, input) ?? (isUndo ? await keepRoot(context, undoableDisks(vm)!) : undefined);
   if (problem !== undefined) {
     await writeStatus(ports, vm, { ...vm.status, ...cancel(vm, recovery, problem) });
     recordVmEvent(ports, vm, 'Warning', { reason: 'RestoreCancelled', message: `The VM keeps its disks. ${problem}` });
@@ -133,8 +146,7 @@ export async function exchangeDisks(context: StepContext): Promise<void> {
 }
 
 /** Returns why that is too late. */
-async function keepEarlierRoot({ connection, vm }: StepContext): Promise<string | undefined> {
-  const earlier = undoableDisks(vm)!;
+export async function keepRoot({ connection, vm }: StepContext, earlier: EarlierDisks): Promise<string | undefined> {
   const { diskId } = rootDiskOf(vm, earlier.placement);
   if (diskId === undefined) return undefined;
   try {
@@ -152,6 +164,10 @@ export async function releaseEarlierDisks(context: StepContext): Promise<void> {
   const { recovery } = vm.status;
   const earlier = reservedEarlierDisks(vm);
   if (recovery === undefined || earlier === undefined) return;
+  if (earlier.isOfRebuild) {
+    await writeStatus(ports, vm, { ...vm.status, root: settleRoot(vm), recovery: { ...recovery, earlier: undefined } });
+    return;
+  }
   const before: PlacedVm = onEarlierDisks(vm, earlier);
   const isUndone = undoableDisks(vm) === undefined;
   const claimNames = listDisksOf(before).flatMap(({ claimName }) => claimName ?? []);

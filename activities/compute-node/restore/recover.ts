@@ -1,4 +1,5 @@
 /** Carries out the steps of a recovery from a dead node. */
+
 import { randomUUID } from 'node:crypto';
 import type { Cause } from '../../../core/cause.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
@@ -18,6 +19,7 @@ import {
   bytesOf,
   listPendingDisks,
   listPlacedDisks,
+  offersUserData,
 } from '../../../core/compute-node/restore/record.ts';
 import { restoreStateOf, staysOnNode } from '../../../core/compute-node/restore/state.ts';
 import { explainUnusedBackup } from '../../../core/compute-node/restore/summary.ts';
@@ -40,6 +42,7 @@ import { reportKeptDisk } from '../kept-disk.ts';
 import type { VmPorts } from '../ports.ts';
 import { DELETING_DISK } from '../provider.ts';
 import { instanceMetadata, renderSecret, renderVolumeClaim } from '../qemu/objects.ts';
+import { decodeUserData, keptKeyOf, pickKeptUserData, readRebuiltUserData } from '../qemu/user-data.ts';
 import { deleteDiskClaim } from '../qemu/volumes.ts';
 import { confirm } from '../reserve.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
@@ -117,20 +120,26 @@ export async function replaceObjects(context: StepContext): Promise<void> {
     reportKeptDisk(ports, previous, 'DiskLeftBehind');
   await writeStatus(ports, vm, {
     ...vm.status,
-    recovery: { ...recovery, previous: undefined, isPreviousUnused: undefined },
+    recovery: { ...recovery, previous: undefined, previousSource: undefined, isPreviousUnused: undefined },
   });
 }
 
+async function createSecret({ ports, connection, vm }: StepContext, previous: PlacedVm): Promise<void> {
+  const { client } = connection;
+  if ((await findObject(client, secrets, instanceMetadata(vm))) !== undefined) return;
+  const { data = {} } = (await findObject(client, secrets, instanceMetadata(previous))) ?? {};
+  const source = vm.status.recovery?.previousSource;
+  const own = data[USER_DATA_KEY];
+  const inherited = source === undefined || own === undefined ? data : { ...data, [keptKeyOf(source)]: own };
+  const userData = source === undefined ? decodeUserData(data) : await readRebuiltUserData(ports, vm, inherited);
+  const needsBackup = userData === undefined && offersUserData(vm);
+  if (userData !== undefined || (!needsBackup && Object.keys(pickKeptUserData(vm, inherited)).length > 0))
+    await ensure(client, secrets, renderSecret(vm, userData, await readPassword(ports, vm), inherited));
+}
+
 async function createObjects(context: StepContext, previous: PlacedVm): Promise<void> {
-  const { ports, connection, vm } = context;
-  const secret = await findObject(connection.client, secrets, instanceMetadata(previous));
-  const userData = secret?.data?.[USER_DATA_KEY];
-  if (userData !== undefined)
-    await ensure(
-      connection.client,
-      secrets,
-      renderSecret(vm, Buffer.from(userData, 'base64'), await readPassword(ports, vm)),
-    );
+  const { vm } = context;
+  await createSecret(context, previous);
   const restore = activeRestore(vm);
   // A claim that is refused must not hold up the command that gives this attempt up.
   if (restore === undefined || restoreStateOf(vm).request === 'stopping') return;

@@ -1,11 +1,14 @@
 /** `holdfast vm start`, `stop` and `restart`. */
+
 import type { Command } from 'commander';
 import {
   MAX_GRACE_SECONDS,
   type PowerCommandInput,
   type PowerCommandName,
 } from '../../../core/compute-node/commands.ts';
+import { describePendingRebuild } from '../../../core/compute-node/rebuild/state.ts';
 import { UserFacingError } from '../../../core/errors.ts';
+import { printable } from '../../../core/util/printable.ts';
 import { waitForOutcome } from '../../client/compute-node/commands.ts';
 import { powerOutcome } from '../../client/compute-node/power-outcome.ts';
 import { readVm } from '../../client/compute-node/read.ts';
@@ -63,6 +66,11 @@ async function runPowerCommand(name: PowerCommandName, vmName: string, flags: Po
     const vm = await readVm(client, { namespace, name: vmName });
     const command = await sendRequest(flags, vm, name, input);
     process.stdout.write(`computenode/${vmName} ${name} requested\n`);
+    const { power } = vm.status ?? {};
+    const boots =
+      name === 'restart' || (name === 'start' && (power?.state === 'Stopped' || vm.status?.phase !== 'Running'));
+    const rebuild = boots && !input.cd ? describePendingRebuild(vm) : undefined;
+    if (rebuild !== undefined) process.stdout.write(`This ${printable(rebuild)}\n`);
     if (!flags.wait) return;
     const graceSeconds = name === 'start' ? 0 : (input.gracePeriodSeconds ?? vm.spec.terminationGracePeriodSeconds);
     await waitForOutcome(client, vm, {

@@ -28,6 +28,7 @@ interface Waiting {
 
 const UNDO_HELP = `
 It also cancels a restore that is under way or has failed. The restored disks are kept if the guest may have used them.
+After a rebuild, it does what holdfast vm abort does.
 
 Examples:
   holdfast vm undo-restore db`;
@@ -50,7 +51,9 @@ async function runUndo(name: string, flags: RequestFlags): Promise<void> {
     process.stdout.write(`computenode/${name} undo requested\n`);
     if (!flags.wait) return;
     const { status } = await follow(client, vm, command, timeoutSeconds);
-    process.stdout.write(`computenode/${name} has the disks from before the restore, and is ${status?.phase}\n`);
+    process.stdout.write(
+      `computenode/${name} has ${status?.recovery?.cause === 'Rebuild' ? 'its previous image' : 'the disks from before the restore'}, and is ${status?.phase}\n`,
+    );
   });
 }
 

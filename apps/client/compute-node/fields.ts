@@ -9,6 +9,7 @@ import {
 } from '../../../core/compute-node/defaults.ts';
 import { dataFileGiB } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { type EmulatedDevices, emulatedDevicesOf } from '../../../core/compute-node/emulated-devices.ts';
+import { builtSpec } from '../../../core/compute-node/rebuild/source.ts';
 import { volumeClaimInUse } from '../../../core/compute-node/restore/overrides.ts';
 import { listUnapplied } from '../../../core/compute-node/static-addresses.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
@@ -17,7 +18,7 @@ import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-statu
 
 /** Undefined values do not apply. The others still need `printable`. */
 export function describeVm(vm: ComputeNode): Record<string, string | undefined> {
-  const { image, root, network, firmware } = vm.spec;
+  const { image, root, network, firmware } = builtSpec(vm);
   const { placement, power, ...status } = vm.status ?? {};
   return {
     Image: (root.disk ?? image?.backup) === undefined ? (image?.containerDisk ?? image?.url) : undefined,

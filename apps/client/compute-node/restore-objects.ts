@@ -63,16 +63,18 @@ export function buildRestoreObjects(snapshot: VmSnapshotStatus, request: Restore
   // Guests name their disks by this order.
   for (const [index, disk] of (original.dataDisks ?? []).entries())
     if (recorded.dataDiskFiles?.includes(disk.name)) dataDisks.splice(index, 0, disk);
+  const { onImageChange } = original.root;
   const { nodeName: _, ...placement } = original.placement ?? {};
   const spec: ComputeNodeSpec = {
     ...original,
     ...(isCopy
       ? withoutIdentity(original)
       : { uuid: recorded.uuid, network: { ...original.network, mac: recorded.mac } }),
-    image: { backup },
+    // A VM that can be rebuilt must know which image its disk has.
+    image: onImageChange === 'Rebuild' ? { ...original.image, backup } : { backup },
     // The VM would not start if the CD's source has gone, or would boot a rescue system.
     cdrom: undefined,
-    root,
+    root: { ...root, onImageChange },
     dataDisks: unlessEmpty(dataDisks),
     placement: unlessEmpty(placement),
     restart: undefined,

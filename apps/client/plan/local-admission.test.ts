@@ -7,7 +7,9 @@ const OTHER_IMAGE = { image: { containerDisk: 'other:1' } };
 test("refuses a change of a VM's image, unless the VM was restored from a backup", () => {
   const admitOver = (spec: object) => () =>
     admitLocally({ ...computeNode('db', OTHER_IMAGE) }, computeNode('db', spec, { bootCount: 1 }));
-  expect(admitOver({ image: { containerDisk: 'first:1' } })).toThrow('spec.image: The field image is immutable.');
+  expect(admitOver({ image: { containerDisk: 'first:1' } })).toThrow(
+    'spec.image: The field image is immutable, unless root.onImageChange is Rebuild',
+  );
   expect(admitOver({ image: { backup: 'monday' } })).not.toThrow();
 });
 

@@ -1,12 +1,14 @@
 /** The CRDs' transition rules, for a client dry run. They exist only in CEL, which the API server evaluates. */
 
 import { networkModeOf, rootStorageOf } from '../../../core/compute-node/defaults.ts';
+import { allowsRebuild, buildOf, canImport, currentBuild, idOf } from '../../../core/compute-node/rebuild/source.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { STORAGE_IMMUTABLE } from '../../../crds/compute/default-rules.ts';
 import { NUMA_IMMUTABLE } from '../../../crds/compute/machine.ts';
-import type { RestoredSpecPath } from '../../../crds/compute/restored-spec.ts';
+import { SOURCE_MESSAGES } from '../../../crds/compute/rebuild.ts';
+import { describeImmutable, type RestoredSpecPath } from '../../../crds/compute/restored-spec.ts';
 import { immutable } from '../../../crds/compute/rules.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { GameStatefulSet } from '../../../crds/game-stateful-set.ts';
@@ -51,7 +53,7 @@ function findImmutableChanges(before: unknown, after: unknown, schema: Structura
 function checkKind(live: KubernetesObject, next: KubernetesObject): string[] {
   switch (live.kind) {
     case 'ComputeNode':
-      return [checkRestoredSpec, checkVm, checkDataDisks].flatMap((check) =>
+      return [checkRestoredSpec, checkSource, checkVm, checkDataDisks].flatMap((check) =>
         check(live as ComputeNode, next as ComputeNode),
       );
     case 'GameStatefulSet':
@@ -101,14 +103,30 @@ function checkDataDisks({ spec, status }: ComputeNode, { spec: { dataDisks = [] 
   });
 }
 
+const mayChangeSource = (live: ComputeNode, next: ComputeNode): boolean =>
+  allowsRebuild(next) ? canImport(buildOf(next.spec)) : allowsRebuild(live);
+
+function checkSource(live: ComputeNode, next: ComputeNode): string[] {
+  const { placement, root } = live.status ?? {};
+  if (differs(live.spec.userDataSecretRef, next.spec.userDataSecretRef) && !mayChangeSource(live, next))
+    return [`spec.userDataSecretRef: ${SOURCE_MESSAGES.immutable('userDataSecretRef')}`];
+  if (placement === undefined || idOf(buildOf(next.spec)) === idOf(currentBuild(live))) return [];
+  if (root === undefined) return [live, next].some(allowsRebuild) ? [`spec.image: ${SOURCE_MESSAGES.unrecorded}`] : [];
+  return allowsRebuild(live) && !allowsRebuild(next) ? [`spec.root.onImageChange: ${SOURCE_MESSAGES.pending}`] : [];
+}
+
 /** The fields that are immutable unless a restore has changed them. */
-function checkRestoredSpec({ spec: before, status }: ComputeNode, { spec: after }: ComputeNode): string[] {
+function checkRestoredSpec(live: ComputeNode, next: ComputeNode): string[] {
+  const [{ spec: before, status }, { spec: after }] = [live, next];
   const backup = before.image?.backup;
   const hasData = (status?.bootCount ?? 0) > 0 || status?.restore?.completedAt !== undefined;
   const isRestored = backup !== undefined && hasData;
   const isAllowed: Record<RestoredSpecPath, boolean> = {
     image:
-      !differs(before.image, after.image) || isRestored || (backup !== undefined && after.image?.backup === backup),
+      !differs(before.image, after.image) ||
+      isRestored ||
+      (backup !== undefined && after.image?.backup === backup) ||
+      (after.image !== undefined && (backup ?? after.image.backup) === undefined && mayChangeSource(live, next)),
     uuid: before.uuid === after.uuid || (isRestored && after.uuid === undefined),
     'network.mac': before.network.mac === after.network.mac || (isRestored && after.network.mac === undefined),
     'root.disk': before.root.disk === after.root.disk || (isRestored && before.root.disk === undefined),
@@ -117,7 +135,7 @@ function checkRestoredSpec({ spec: before, status }: ComputeNode, { spec: after 
   };
   return Object.entries(isAllowed)
     .filter(([, allowed]) => !allowed)
-    .map(([path]) => `spec.${path}: The field ${path.split('.').at(-1)} is immutable.`);
+    .map(([path]) => `spec.${path}: ${describeImmutable(path)}`);
 }
 
 function checkVolumeClaims(before: GameStatefulSet, after: GameStatefulSet): string[] {

@@ -35,6 +35,17 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'ca
     expect(await read()).toEqual(['a newest', 'b old', 'c old']);
   });
 
+  test('carries back from storage whose import has failed, but not from one that is empty', async () => {
+    const { from, to, read } = createStorage();
+    await expect(carryDataFiles(from, createStorage().to, 'id', ['new'])).rejects.toMatchObject({
+      reason: 'DiskMissing',
+    });
+    writeFileSync(join(from, 'carried.earlier'), '');
+    write(from, 'a', 'carried');
+    await carryDataFiles(from, to, 'id', ['a', 'new']);
+    expect(await read()).toEqual(['a carried']);
+  });
+
   test('keeps the older version of a file that does not fit', async () => {
     const { from, to, read } = createStorage();
     for (const directory of [from, to]) write(directory, 'a', 'old');

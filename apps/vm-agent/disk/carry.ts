@@ -1,5 +1,5 @@
 /** Copies data disk files from the storage of one root disk to that of another. No guest runs on either meanwhile. */
-import { constants, existsSync, statSync } from 'node:fs';
+import { constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { copyFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { storageOf } from '../../../core/compute-node/disks/data-disk-kinds.ts';
@@ -15,6 +15,10 @@ import { findRootDisk } from './root-disk.ts';
 /** The pod that keeps a deleted VM's disk removes `import.*`. */
 const PARTIAL_FILE = 'import.carried';
 
+/** The storage of a rebuild whose import has failed has only what was carried to it. */
+const isIntact = (directory: string): boolean =>
+  findRootDisk(directory) !== undefined || readdirSync(directory).some((name) => name.startsWith('carried.'));
+
 /** It can be killed and repeated. Once it has succeeded for an `id` it does nothing, because a guest may have the disks. */
 export async function carryDataFiles(from: string, to: string, id: string, names: readonly string[]): Promise<void> {
   const marker = join(to, `carried.${id}`);
@@ -28,7 +32,7 @@ export async function carryDataFiles(from: string, to: string, id: string, names
     const size = statSync(source, { throwIfNoEntry: false })?.size;
     if (size === undefined) {
       // A disk gets its file at its first boot, so a name may have none.
-      if (findRootDisk(from) !== undefined && !readBootedDataDisks(from).includes(storageOf({ name }))) continue;
+      if (isIntact(from) && !readBootedDataDisks(from).includes(storageOf({ name }))) continue;
       throw new AgentError(DISK_MISSING, `${diskField(name)}: the earlier storage has lost its file`);
     }
     await rm(partial, { force: true });

@@ -1,4 +1,5 @@
 /** What the notes of a VM are made from. Facts are stored in histories, so they hold no user data and no guest's message. */
+
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Interruption, Power, Restart, VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../../crds/compute/migration.ts';
@@ -14,6 +15,7 @@ import type { DiskOutcome } from '../disks/release.ts';
 import { hasEnded } from '../migration/record.ts';
 import { FINALIZER } from '../names.ts';
 import type { Instance, Vm, VmObservation } from '../observation.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { activeRestore } from '../restore/record.ts';
 import type { Step } from '../steps.ts';
 
@@ -81,11 +83,12 @@ export interface VmFacts {
   restoringFrom?: string;
   recovery?: {
     sequence: number;
-    cause: 'Restore' | 'Undo' | 'DeadNode';
+    cause: 'Restore' | 'Undo' | 'Rebuild' | 'DeadNode';
     isAutomatic?: boolean;
     state: 'Open' | 'Completed' | 'Cancelled';
     node: string;
     backup?: string;
+    /** Why it was cancelled, or which disk a rebuild has chosen. */
     refusal?: string;
   };
   /** Absent until the cache of backups is filled. */
@@ -172,7 +175,7 @@ function toMigrationFacts(migration: Migration): VmFacts['migration'] {
 function toRecoveryFacts(vm: Vm): VmFacts['recovery'] {
   if (vm.status.recovery === undefined) return undefined;
   const { sequence, cause = 'DeadNode', isAutomatic, phase, node, backup, message } = vm.status.recovery;
-  const progress = phase === 'Placed' && findAwaitedBackup(vm) === undefined ? 'Completed' : 'Open';
+  const progress = phase === 'Placed' && findAwaitedBackup(vm) === undefined && !isImporting(vm) ? 'Completed' : 'Open';
   const refusal = message && truncateText(message, MAX_REFUSAL_LENGTH);
   return { sequence, cause, isAutomatic, state: phase === 'Cancelled' ? phase : progress, node, backup, refusal };
 }

@@ -76,6 +76,7 @@ const BOOT_CAUSES = {
   Migration: ' for the migration',
   Restore: ' after the restore',
   Undo: ' after the undo',
+  Rebuild: ' on another root disk',
   DeadNode: ' after the recovery',
   PodLost: ' by Holdfast, in a new pod',
   Crash: ' by Holdfast, after a crash',
@@ -148,6 +149,7 @@ export const restored = (backup: string | undefined): string => `Restored from b
 
 function subjectOf({ cause, backup, node }: RecoveryFacts): string {
   if (cause === 'DeadNode') return `Recovery from dead node ${name(node)}`;
+  if (cause === 'Rebuild') return 'Replacement of the root disk';
   return cause === 'Undo' ? 'Undo of the restore' : `Restore from backup ${name(backup)}`;
 }
 
@@ -166,6 +168,7 @@ export function recoveryEnded(recovery: RecoveryFacts, facts: VmFacts): string {
       ? `${subjectOf(recovery)} cancelled: it is no longer out of service`
       : 'The VM keeps its disks';
   }
+  if (cause === 'Rebuild') return `Root disk replaced: ${quote(refusal ?? '')}`;
   if (cause === 'Undo') return 'Restore undone: the VM has its earlier disks again';
   if (cause === 'Restore') return `${restored(backup)}, in place`;
   return `Recovered from dead node ${name(node)} to ${name(facts.node)}${backup ? `, with backup ${name(backup)}` : ''}`;

@@ -15,6 +15,7 @@ import { activeMigration, hasMigrationBegun } from '../migration/record.ts';
 import { TOO_MANY_MIGRATIONS } from '../migration/target.ts';
 import { deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
 import type { PowerRequest } from '../protocol.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { listExcludedDisks } from './disks.ts';
 import { precedesDeletion } from './last-backup.ts';
 import { toPeer } from './reports.ts';
@@ -66,6 +67,7 @@ export function findCopyObstacle(
     return { reason: 'NeverBooted', message: `${subject} has no disk to back up until it has booted` };
   if (restore !== undefined && restore.completedAt === undefined)
     return { reason: 'ComputeNodeNotReady', message: `${subject} is being restored` };
+  if (isImporting(vm)) return { reason: 'ComputeNodeNotReady', message: `${subject} is being rebuilt` };
   if (hasMigrationBegun(vm) || (role === 'Source' && isQueuedUnderCap(vm, instance)))
     return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
   if (activeCopy !== undefined)

@@ -22,6 +22,7 @@ import { toBytes } from '../placement/requests.ts';
 import { userTolerations } from '../pod/vm-pod.ts';
 import type { PodPatch } from '../pod-updates.ts';
 import type { NodeRuntime } from '../protocol.ts';
+import { builtSpec } from '../rebuild/source.ts';
 import { lineageOf } from '../restore/lineage.ts';
 import { volumeClaimInSpec } from '../restore/overrides.ts';
 import type { SnapshotSource } from '../snapshot.ts';
@@ -77,13 +78,13 @@ export function toRecordedVolumeClaim(use: ClaimUse, { spec, status }: Persisten
 
 /** An edit of the disks or devices applies only at the next start. A claim that a recovery has replaced keeps its name in the spec. */
 function toManifest(vm: StoredVm): string {
-  const { metadata, spec, status } = vm;
+  const { metadata, status } = vm;
   const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) =>
     claimName === undefined
       ? { name, sizeGiB: dataFileGiB(vm, name) }
       : { name, claimName: volumeClaimInSpec(vm, claimName) },
   );
-  const booted = withDevicesOf(spec, status.placement.machine ?? {});
+  const booted = withDevicesOf(builtSpec(vm), status.placement.machine ?? {});
   const network = { ...booted.network, mode: networkModeOf(vm) };
   return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...booted, network, dataDisks } });
 }

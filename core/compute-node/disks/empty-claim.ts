@@ -1,9 +1,11 @@
 /** Decides when a VM that has no disk yet gives up its placement, and with it an empty claim, to get storage that suits it. */
+
 import { requestedStorageOf } from '../defaults.ts';
 import { activeMigration } from '../migration/record.ts';
 import { DISK_CONTAINER } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { IMAGE_TOO_LARGE_EXIT_CODE } from '../protocol.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { hasNoDiskYet, rootDiskOf } from './disk.ts';
 import { imageRoomGiB } from './volume-claim-size.ts';
 
@@ -18,13 +20,13 @@ function hasNewStorage(vm: PlacedVm): boolean {
 /** The largest image that the agent may import. Undefined unless Holdfast has chosen the claim's size without knowing the image. */
 export function imageLimitGiB(vm: PlacedVm): number | undefined {
   const isGuessed = vm.spec.root.sizeGiB === undefined && rootDiskOf(vm, vm.status.placement).claimName !== undefined;
-  return isGuessed && hasNewStorage(vm) ? imageRoomGiB(vm) : undefined;
+  return isGuessed && (hasNewStorage(vm) || isImporting(vm)) ? imageRoomGiB(vm) : undefined;
 }
 
 /** The room that the next claim needs, if the pod has refused the image. Such a pod has no disk, and never boots. */
 export function findNeededRoomGiB(vm: PlacedVm, { agent, pod }: Instance): number | undefined {
   const limit = imageLimitGiB(vm);
-  if (limit === undefined) return undefined;
+  if (limit === undefined || !hasNewStorage(vm)) return undefined;
   if ((agent?.neededGiB ?? 0) > limit) return agent?.neededGiB;
   const copy = pod?.status?.initContainerStatuses?.find(({ name }) => name === DISK_CONTAINER);
   const exit = copy?.state?.waiting ? copy.lastState?.terminated : copy?.state?.terminated;

@@ -10,6 +10,7 @@ import { listInstanceIds } from '../observation.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { volumeClaimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
 import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedVolumeClaim } from './aliases.ts';
@@ -91,7 +92,7 @@ function resolveRoot(context: Context): RootResult {
   const root = { diskId: placement.diskId, claimName: placement.claimName };
   const isSameCluster = placement.clusterUid === cluster.uid;
   const cannotTell = isSameCluster && (isNodeLocal(vm, placement) || !cluster.storage.isKnownIn(namespaceOf(context)));
-  if (hasNoDiskYet(vm) || cannotTell) return { root, found: [] };
+  if (hasNoDiskYet(vm) || isImporting(vm) || cannotTell) return { root, found: [] };
   const { diskId, claimName } = rootDiskOf(vm, placement);
   const result =
     diskId === undefined

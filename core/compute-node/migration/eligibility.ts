@@ -104,7 +104,7 @@ export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undef
   if (restoreStateOf(vm).stage === 'copyingInPlace')
     return {
       reason: phase === 'Failed' ? 'GuestNotRunning' : 'WaitingForGuest',
-      message: `The migration begins once the restore has ended. ${adviseUndo(vm)}`,
+      message: `The migration begins once the VM has its new disks. ${adviseUndo(vm)}`,
       isLasting: phase === 'Failed',
     };
   if (isEjecting(vm, instance))

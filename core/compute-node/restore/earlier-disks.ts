@@ -6,7 +6,9 @@ import type { StoredVm } from '../observation.ts';
 
 /** The backup in a claim that a restore in place has yet to copy. As for a new VM, only a boot shows that it has arrived. */
 export const pendingRootCopy = ({ status }: ComputeNode): string | undefined =>
-  status?.bootCount === status?.recovery?.earlierBoots ? status?.recovery?.rootCopy?.backup : undefined;
+  status?.bootCount === status?.recovery?.earlierBoots && !status?.root?.current.isImporting
+    ? status?.recovery?.rootCopy?.backup
+    : undefined;
 
 /** While the VM holds them, no other VM can take them, and their claims cannot be deleted. */
 export const reservedEarlierDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
@@ -35,4 +37,6 @@ export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
   `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
 
 export const adviseUndo = (vm: ComputeNode): string =>
-  `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;
+  vm.status?.root?.current.isImporting
+    ? `To give up the rebuild, run holdfast vm abort ${vm.metadata.name} -n ${vm.metadata.namespace}`
+    : `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;

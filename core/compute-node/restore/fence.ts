@@ -15,7 +15,7 @@ import { fieldOf } from './record.ts';
 import { restoreStateOf } from './state.ts';
 
 /** The field is required, and a command that is older than its value would be ignored. */
-const NO_COMMAND_YET = new Date(0).toISOString();
+export const NO_COMMAND_YET = new Date(0).toISOString();
 
 /** Returns `status.recovery`, with a new recovery if one is due. */
 export function followFence(vm: Vm, observation: VmObservation): Recovery | undefined {

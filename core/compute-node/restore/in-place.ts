@@ -18,9 +18,10 @@ import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { pendingCarry, withCarry } from './carry.ts';
-import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
+import { adviseUndo, describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
 import { checkBackup, describeLoss, listMissingDataDisks } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
 import { beginRestore, bytesOf, includesDisk, listPlacedDisks } from './record.ts';
@@ -53,6 +54,7 @@ export function applyRestoreCommand(
   // The write that places a VM also has its identity and its power request.
   const vm = stored as PlacedVm;
   if (input === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
+  if (isImporting(vm)) return `The VM is being rebuilt. ${adviseUndo(vm)}`;
   const { backup } = command;
   const lastCommandAt = new Date(command.atMs).toISOString();
   const cause = command.name === 'restore' ? 'Restore' : 'Undo';
@@ -77,7 +79,7 @@ function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | und
   return request !== 'none' || (stage === 'copyingInPlace' && recovery.phase === 'Placed' && !restore?.failure);
 }
 
-function findRefusal(vm: PlacedVm, instance: Instance, isUndo: boolean): string | undefined {
+export function findRefusal(vm: PlacedVm, instance: Instance, isUndo: boolean): string | undefined {
   const { node, isCordoned, isBeingRemoved } = instance;
   const { placement, recovery } = vm.status;
   const { request, stage } = restoreStateOf(vm);
@@ -219,7 +221,7 @@ const NO_DISK_IDS = { adoptedBy: undefined, diskId: undefined, claimName: undefi
 /** Gives the VM the disks that the latest restore has replaced. Those of the restore are kept if a guest may have used them. */
 export function toUndoneStatus(vm: PlacedVm, at: string): Status {
   const { status } = vm;
-  const { placement, boots, restore, rootCopy, rootSizeGiB, dataDiskFiles } = undoableDisks(vm)!;
+  const { placement, boots, restore, rootCopy, rootSizeGiB, dataDiskFiles, build } = undoableDisks(vm)!;
   const { instanceId, adoptedBy, diskId, claimName, machine } = placement;
   const current = status.placement.machine;
   const dataDisks = current?.dataDisks?.map(
@@ -237,6 +239,7 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
     activeCopy: undefined,
     power: onOtherDisks(vm),
     restore,
+    root: status.root && { ...status.root, current: build ?? status.root.current },
     rootSizeGiB,
     dataDiskFiles,
     recovery: {
@@ -260,13 +263,14 @@ const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'isPreviousUnused
   isPreviousUnused: restoreStateOf(vm).stage === 'copyingInPlace' || undefined,
 });
 
-function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], replacedAt: string): EarlierDisks {
+export function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], replacedAt: string): EarlierDisks {
   const { placement, restore, rootSizeGiB, dataDiskFiles, bootCount, recovery } = status;
   const { machine } = placement;
   const dataDisks = machine?.dataDisks?.filter(({ name }) => disks.some(({ dataDisk }) => dataDisk === name));
   return {
     placement: { ...placement, machine: machine && { ...machine, dataDisks } },
     replacedAt,
+    build: status.root?.current,
     restore,
     rootCopy: recovery?.rootCopy,
     rootSizeGiB,

@@ -13,6 +13,7 @@ import { toTargetPlacement } from '../migration/peer.ts';
 import { activeMigration, keepsVolumeClaim } from '../migration/record.ts';
 import { instanceName } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
+import { restoreRoot } from '../rebuild/record.ts';
 import { isHalted } from './halted.ts';
 import { lineageOf } from './lineage.ts';
 import { listReplacedVolumeClaims, volumeClaimInSpec, wantedNodeOf } from './overrides.ts';
@@ -121,6 +122,7 @@ export function toRecoveredStatus(
     nextPlacement: undefined,
     refusedChange: undefined,
     activeCopy: undefined,
+    root: isRootLost ? restoreRoot(vm, backup) : status.root,
     rootSizeGiB: isRootLost ? backup?.status?.sizeGiB : status.rootSizeGiB,
     migration: migration
       ? fail(withCause(migration, nodeNotReady(recovery.node)), {}, Date.parse(identity.placedAt))
@@ -132,11 +134,14 @@ export function toRecoveredStatus(
       phase: 'Placed',
       backup: restore?.backup,
       previous: status.placement,
+      previousSource: undefined,
       isPreviousUnused: activeRestore(vm) && true,
       // The agent's state is stored with the root disk.
       earlierBoots: isRootLost ? status.bootCount : recovery.earlierBoots,
       // What was to be carried over is lost with a node-local disk, or replaced by the backup.
-      earlier: isRootLost ? recovery.earlier && { ...recovery.earlier, filesToCarry: undefined } : recovery.earlier,
+      earlier: isRootLost
+        ? recovery.earlier && { ...recovery.earlier, filesToCarry: undefined, isOfRebuild: undefined }
+        : recovery.earlier,
       rootCopy: isRootLost ? undefined : recovery.rootCopy,
       ignoredNodeName: ignoredNodeName(plan),
       replacedClaims: replaceClaims(vm, lost, disks),

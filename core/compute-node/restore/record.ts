@@ -1,4 +1,5 @@
 /** Reads and begins `status.restore`. */
+
 import type { DiskPeriod } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -9,6 +10,7 @@ import { RESTORES_LABEL } from '../../restic/protocol.ts';
 import { dataDiskFile, ROOT_FILE } from '../../restic/record.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import type { StoredVm } from '../observation.ts';
+import { builtSpec } from '../rebuild/source.ts';
 import { lineageUpTo } from './lineage.ts';
 
 /** While there is one, the VM's pod gets no power request. */
@@ -63,7 +65,7 @@ export const listPendingDisks = (vm: StoredVm, restore: Restore): RestoredDisk[]
 
 /** True if the snapshot can stand in for the Secret of `spec.userDataSecretRef`. */
 export const offersUserData = (vm: ComputeNode): boolean =>
-  vm.spec.userDataSecretRef !== undefined && activeRestore(vm)?.source.hasUserData === true;
+  builtSpec(vm).userDataSecretRef !== undefined && activeRestore(vm)?.source.hasUserData === true;
 
 export const awaitsUserData = (vm: StoredVm): boolean =>
   offersUserData(vm) && vm.status.restore?.userDataFor !== vm.status.placement.instanceId;

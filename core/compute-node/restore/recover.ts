@@ -15,6 +15,8 @@ import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun, otherSideOf } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced, type PlacedVm, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
+import { isUnusedAttempt } from '../rebuild/exchange.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { hasPreparedVolumes } from './advance.ts';
 import { pendingCarry } from './carry.ts';
 import { findReasonToWait, requestRecovery } from './fence.ts';
@@ -98,7 +100,9 @@ export function advanceRecovery(vm: Vm, observation: VmObservation): Recovery | 
 function advanceRequest(vm: Vm, recovery: Recovery, observation: VmObservation): Partial<Recovery> | undefined {
   const { request, stage } = restoreStateOf(vm);
   // The deletion policy is meant for the disks with the VM's data, and not for a restore's unused volumes.
-  if (isTerminating(vm) && stage === 'copyingInPlace') return { cause: 'Undo', backup: undefined, phase: 'Pending' };
+  if (isTerminating(vm) && isUnusedAttempt(vm)) return { cause: 'Rebuild', isChecked: true, phase: 'Pending' };
+  if (isTerminating(vm) && stage === 'copyingInPlace' && !isImporting(vm))
+    return { cause: 'Undo', backup: undefined, phase: 'Pending' };
   if (request === 'none') return undefined;
   const isStillFenced =
     vm.status.placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
@@ -129,7 +133,8 @@ export function nextEarlierDisksStep(vm: PlacedVm, instance: Instance): 'replace
 }
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
-export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {
+export function nextRecoveryStep(vm: Vm, { pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {
+  if (vm.status.recovery?.cause === 'Rebuild' && !vm.status.recovery.isChecked) return 'recoverVm';
   if (pod !== undefined) return isTerminating(pod) ? undefined : 'deleteVmPod';
   return restorePod === undefined ? 'recoverVm' : undefined;
 }
@@ -161,7 +166,9 @@ const describeWaitForPeer = (node: string): string =>
   `Waiting for node ${node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force. If it is back, remove that taint`;
 
 export const describeShutdown = ({ cause, backup }: Recovery): string =>
-  `Shutting down, to return to ${cause === 'Undo' ? 'the disks from before the restore' : `ComputeNodeBackup ${backup}`}`;
+  cause === 'Rebuild'
+    ? 'Shutting down, to replace the root disk'
+    : `Shutting down, to return to ${cause === 'Undo' ? 'the disks from before the restore' : `ComputeNodeBackup ${backup}`}`;
 
 /** Names the namespace, so that it works whichever one the reader's kubeconfig has. */
 export const formatRecoverCommand = ({ metadata }: ComputeNode, node: string): string =>

@@ -2,7 +2,9 @@
  * Names the state of a VM's restore, as derived from `status.recovery` and `status.restore`. The request and the stage are
  * separate, because a command can arrive at any stage of an earlier one: an undo stops a VM that is still being restored.
  */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { pendingRootCopy, reservedEarlierDisks } from './earlier-disks.ts';
 import { activeRestore } from './record.ts';
 
@@ -15,7 +17,9 @@ type RestoreCause =
   /** The command `restore`. */
   | 'inPlace'
   /** The command `undoRestore`, or the VM's deletion during `copyingInPlace`. */
-  | 'undo';
+  | 'undo'
+  /** A start or restart that replaces the root disk, or the command `abort`. See ../rebuild/. */
+  | 'rebuild';
 
 /** What that command does until one status write gives the VM its new placement. */
 type Request =
@@ -31,7 +35,7 @@ type Stage =
   | 'none'
   /** A new or recovered VM gets its disks from a repository. */
   | 'copying'
-  /** A restore in place fills new disks, on which no guest has run. The VM's data is still on the earlier ones. */
+  /** A restore in place or a rebuild fills new disks, on which no guest has run. The VM's data is still on the earlier ones. */
   | 'copyingInPlace'
   /** The disks are complete, and the VM still holds those that a restore in place or an undo has replaced. */
   | 'releasingOldDisks';
@@ -47,7 +51,13 @@ export function restoreStateOf(vm: ComputeNode): RestoreState {
   return { cause, request: requestOf(vm, cause), stage: stageOf(vm) };
 }
 
-const STAYS_ON_NODE: Record<RestoreCause, boolean> = { newVm: false, nodeLost: false, inPlace: true, undo: true };
+const STAYS_ON_NODE: Record<RestoreCause, boolean> = {
+  newVm: false,
+  nodeLost: false,
+  inPlace: true,
+  undo: true,
+  rebuild: true,
+};
 
 /** True if the command exchanges the VM's disks on the node that it has. */
 export const staysOnNode = (cause: RestoreCause): boolean => STAYS_ON_NODE[cause];
@@ -55,7 +65,7 @@ export const staysOnNode = (cause: RestoreCause): boolean => STAYS_ON_NODE[cause
 function causeOf({ status }: ComputeNode): RestoreCause {
   if (status?.recovery === undefined) return 'newVm';
   const { cause } = status.recovery;
-  return cause === undefined ? 'nodeLost' : ({ Restore: 'inPlace', Undo: 'undo' } as const)[cause];
+  return cause === undefined ? 'nodeLost' : ({ Restore: 'inPlace', Undo: 'undo', Rebuild: 'rebuild' } as const)[cause];
 }
 
 function requestOf({ status }: ComputeNode, cause: RestoreCause): Request {
@@ -67,6 +77,7 @@ function stageOf(vm: ComputeNode): Stage {
   const { restore, recovery } = vm.status ?? {};
   const active = activeRestore(vm);
   if (active !== undefined) return active.id === recovery?.earlier?.replacedBy ? 'copyingInPlace' : 'copying';
+  if (isImporting(vm)) return 'copyingInPlace';
   if (restore === undefined && pendingRootCopy(vm) !== undefined) return 'copyingInPlace';
   return reservedEarlierDisks(vm) === undefined ? 'none' : 'releasingOldDisks';
 }

@@ -52,6 +52,8 @@ rules:
       - list
       - watch
       - restart
+      - abort
+      - retry
   - apiGroups:
       - holdfast.dev
     resources:

@@ -88,6 +88,12 @@ spec:
     - expression: variables.stage < 0 || authorizer.group("compute.holdfast.dev").resource("computenodes").namespace(request.namespace).check("restart").allowed()
       messageExpression: variables.refusal + "restart on computenodes"
       reason: Forbidden
+    - expression: variables.stage < 0 || authorizer.group("compute.holdfast.dev").resource("computenodes").namespace(request.namespace).check("abort").allowed()
+      messageExpression: variables.refusal + "abort on computenodes"
+      reason: Forbidden
+    - expression: variables.stage < 0 || authorizer.group("compute.holdfast.dev").resource("computenodes").namespace(request.namespace).check("retry").allowed()
+      messageExpression: variables.refusal + "retry on computenodes"
+      reason: Forbidden
     - expression: variables.stage < 0 || authorizer.group("holdfast.dev").resource("commands").namespace(request.namespace).check("list").allowed()
       messageExpression: variables.refusal + "list on commands"
       reason: Forbidden

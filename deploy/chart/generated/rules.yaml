@@ -296,6 +296,8 @@ controller:
       - list
       - watch
       - restart
+      - abort
+      - retry
   - apiGroups:
       - holdfast.dev
     resources:

@@ -174,6 +174,8 @@ rules:
       - recover
       - restore
       - undoRestore
+      - abort
+      - retry
   - apiGroups:
       - ""
     resources:

@@ -250,6 +250,37 @@ test('a restored VM takes an image beside its backup at any time, but no other i
   expectRejection(await edit({}, { image: { backup: 'monday' } }), 'spec.image', 'is immutable');
 });
 
+const REBUILDS = { root: { onImageChange: 'Rebuild' } };
+const REFUSES = { root: { onImageChange: null } };
+const [FIRST, SECOND] = [1, 2].map((n) => ({
+  image: { containerDisk: `guest:${n}` },
+  userDataSecretRef: { name: `setup-${n}`, key: 'userdata' },
+})) as [object, object];
+const ON_FIRST = { ...PLACED, root: { current: FIRST, firstId: 'a' } };
+
+test('the image and the user data can change with Rebuild, once the status says what the disk has', async () => {
+  expectRejection(await edit(FIRST, SECOND, ON_FIRST), 'spec.image', 'unless root.onImageChange is Rebuild');
+  expect(await edit(FIRST, { ...SECOND, ...REBUILDS }, ON_FIRST)).toMatchObject({ status: 200 });
+  expect(await edit(FIRST, REBUILDS, PLACED_BY_0_9)).toMatchObject({ status: 200 });
+  expectRejection(await edit(FIRST, { ...SECOND, ...REBUILDS }, PLACED_BY_0_9), 'spec.image', 'upgraded controller');
+  expectRejection(await edit(REBUILDS, { image: { backup: 'monday' } }), 'spec.image', 'is immutable');
+});
+
+test('a VM leaves Rebuild only with the spec that its disk has', async () => {
+  const pending = { ...SECOND, ...REBUILDS };
+  expectRejection(await edit(pending, REFUSES, ON_FIRST), 'spec.root.onImageChange', 'restart the VM first');
+  expect(await edit(pending, { ...FIRST, ...REFUSES }, ON_FIRST)).toMatchObject({ status: 200 });
+  expect(await edit({ ...FIRST, ...REBUILDS }, REFUSES, ON_FIRST)).toMatchObject({ status: 200 });
+});
+
+test.each([
+  { root: { disk: 'kept' } },
+  { root: { claimName: 'own' } },
+  { image: { empty: true }, root: { sizeGiB: 1 } },
+])('Rebuild is refused with %j', async (spec) => {
+  expectRejection(await edit(spec, REBUILDS), 'spec.root.onImageChange', 'Rebuild');
+});
+
 test('the other fields can be changed, with or without the optional immutable ones', async () => {
   const patch = {
     resources: { vcpus: 2, memoryMiB: 64 },

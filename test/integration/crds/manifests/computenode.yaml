@@ -6,7 +6,7 @@ spec:
   image: { containerDisk: "registry.example/debian:12", pullSecretName: registry-login }
   resources: { vcpus: 2, memoryMiB: 4096 }
   availabilityZone: zone-a
-  root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast }
+  root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast, onImageChange: Rebuild }
   dataDisks: [{ name: logs, claimName: database-logs, excludeFromBackups: true }, { name: data, sizeGiB: 100 }]
   cdrom: { containerDisk: "registry.example/rescue:1", pullSecretName: registry-login, bootFirst: true }
   firmware: UEFI
@@ -76,6 +76,36 @@ status:
   crashCount: 0
   imageSizeGiB: 12
   rootStorage: PersistentVolumeClaim
+  root:
+    current: &build
+      image:
+        containerDisk: "registry.example/debian:12"
+        pullSecretName: registry-login
+        url: https://images.example/debian-12.qcow2
+        sha256: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789
+        caBundle: AAAA
+        proxy: http://proxy.example:3128
+        empty: false
+      imageId: 5c7b9d
+      userDataSecretRef: { name: database-setup, key: userdata }
+      isImporting: true
+      wasReady: true
+      isAborted: true
+    previous:
+      build: *build
+      node: node-1
+      instanceId: 5e1f0a77
+      adoptedBy: 0b9d6f0e
+      diskId: 5e1f0a77
+      claimName: vm-db-5e1f0a77
+      replacedAt: "2026-01-01T00:00:00Z"
+      boots: 3
+      rootSizeGiB: 20
+      dataDiskFiles: [{ name: data, sizeGiB: 100 }]
+    firstId: 7d9b5c
+    abortedId: 9d5c7b
+    returnsTo: 7d9b5c
+    spentDisks: [vm-db-0b9d6f0e]
   fencedNode: node-3
   lastInterruption: { time: "2026-01-01T00:00:00Z", reason: PowerLost, message: The guest lost its power }
   rootSizeGiB: 20
@@ -213,6 +243,9 @@ status:
     phase: Placed
     lastCommandAt: "2026-01-01T00:00:00.123Z"
     previous: *placement
+    previousSource: 7d9b5c
+    target: 9d5c7b
+    isChecked: true
     isPreviousUnused: true
     earlierBoots: 1
     ignoredNodeName: node-3
@@ -225,6 +258,8 @@ status:
       replacedBy: c4f1a2b3
       filesToCarry: [data]
       dataDiskFiles: [{ name: data, sizeGiB: 100 }]
+      build: *build
+      isOfRebuild: true
       isReleased: true
       restore: *restore
       rootSizeGiB: 20

@@ -1,0 +1,74 @@
+/** Keeps `status.root` current, and decides which one root disk a VM keeps besides its own. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { type Build, MAX_SPENT_DISKS, type PreviousDisk, type RootStatus } from '../../../crds/compute/rebuild.ts';
+import { fieldsOf, parseObject } from '../../util/plain-json.ts';
+import { diskName, rootDiskOf } from '../disks/disk.ts';
+import { pendingCarry } from '../restore/carry.ts';
+import { allowsRebuild, buildOf, currentBuild, idOf, imageIdOf } from './source.ts';
+
+/** Returns the new `status.root`. */
+export function recordRoot(vm: ComputeNode): RootStatus | undefined {
+  const { root, placement, diskOrigin, bootCount, recovery } = vm.status ?? {};
+  if (placement === undefined) return undefined;
+  const wanted = buildOf(vm.spec);
+  if (root === undefined) {
+    const imageId = allowsRebuild(vm) && vm.spec.image?.backup === undefined ? diskOrigin?.image : undefined;
+    const isOther = imageId !== undefined && imageId !== imageIdOf(wanted);
+    const current = isOther ? { ...wanted, image: undefined, imageId } : wanted;
+    return { current, firstId: idOf(current) };
+  }
+  // A disk from a backup counts as one of the first image that a manifest names, so that applying that replaces nothing.
+  const isNamed = imageIdOf(root.current) === undefined || (!allowsRebuild(vm) && root.previous === undefined);
+  const followsSpec = isNamed || imageIdOf(root.current) === imageIdOf(wanted);
+  const current: Build = {
+    ...root.current,
+    ...(followsSpec && { image: wanted.image, imageId: undefined }),
+    isImporting: bootCount === recovery?.earlierBoots ? root.current.isImporting : undefined,
+  };
+  return {
+    ...root,
+    current,
+    firstId: root.firstId === idOf(root.current) ? idOf(current) : root.firstId,
+    abortedId: allowsRebuild(vm) && root.abortedId === idOf(wanted) ? root.abortedId : undefined,
+  };
+}
+
+export const markReady = (root: RootStatus | undefined): RootStatus | undefined =>
+  root && { ...root, current: { ...root.current, wasReady: true } };
+
+const nameOf = (vm: ComputeNode, { instanceId, diskId, claimName }: PreviousDisk): string =>
+  diskName(rootDiskOf(vm, { ...vm.status!.placement!, instanceId, diskId, claimName }));
+
+/** The disks that rebuilds have kept or given up. Nobody needs to act on them. */
+export function listRebuildDisks(vm: ComputeNode): string[] {
+  const { previous, spentDisks = [] } = settleRoot(vm) ?? {};
+  return previous === undefined ? spentDisks : [nameOf(vm, previous), ...spentDisks];
+}
+
+/** `status.root` once the VM has released the disk that a rebuild replaced. A bad disk never displaces a good one. */
+export function settleRoot(vm: ComputeNode): RootStatus | undefined {
+  const { root, recovery } = vm.status ?? {};
+  if (root === undefined || !recovery?.earlier?.isOfRebuild) return root;
+  const { build = {}, placement, replacedAt, boots, rootSizeGiB, dataDiskFiles } = recovery.earlier;
+  const { node, instanceId, adoptedBy, diskId, claimName } = placement;
+  const left = { build, node, instanceId, adoptedBy, diskId, claimName, replacedAt, boots, rootSizeGiB, dataDiskFiles };
+  const older = root.previous;
+  const isGood = build.wasReady && !build.isAborted;
+  const isKept = !build.isImporting && (isGood || older === undefined || older.build.isAborted);
+  const [previous, spent] = isKept ? [left, older] : [older, left];
+  if (spent === undefined) return { ...root, previous };
+  return { ...root, previous, spentDisks: [nameOf(vm, spent), ...(root.spentDisks ?? [])].slice(0, MAX_SPENT_DISKS) };
+}
+
+/** `status.root` for a root disk from `backup`, which may be from before a rebuild. The VM keeps its user data. */
+export function restoreRoot(vm: ComputeNode, backup: ComputeNodeBackup | undefined): RootStatus | undefined {
+  // A disk that has the only current copy of the data disks is not given up.
+  const root = pendingCarry(vm) ? vm.status?.root : settleRoot(vm);
+  if (root?.previous === undefined && !currentBuild(vm).isImporting) return root;
+  const saved = buildOf(fieldsOf(parseObject(backup?.status?.snapshot?.vm?.manifest)?.spec));
+  // A backup in a claim has no manifest.
+  const isOlder = Date.parse(backup?.metadata.creationTimestamp ?? '') < Date.parse(root?.previous?.replacedAt ?? '');
+  const { image, imageId } = saved.image ? saved : isOlder ? root!.previous!.build : currentBuild(vm);
+  return root && { ...root, current: { image, imageId, userDataSecretRef: root.current.userDataSecretRef } };
+}
