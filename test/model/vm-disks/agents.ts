@@ -24,6 +24,7 @@ import type { Cluster, Machine } from './cluster.ts';
 import { checkDataFiles } from './data-files.ts';
 import { recordPower } from './fences.ts';
 import { checkBoot, checkDevices, describe, destroy } from './invariants.ts';
+import { BROKEN_IMAGE, checkRebuiltBoot, imageOf, UNREADY_IMAGE } from './rebuilds.ts';
 import type { Volume, World } from './world.ts';
 
 export const readAnnotation = <T>({ metadata }: Pod, key: string): T | undefined =>
@@ -87,14 +88,18 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
   if (owner.namespace === names.SYSTEM_NAMESPACE)
     world.violate(`${describe(volume)} now belongs to ${owner.namespace}`);
   Object.assign(volume, { guest, takenBy: undefined, owner });
-  if (vm.spec.image) volume.image = JSON.stringify({ ...vm.spec.image, backup: undefined });
+  const imported = volume.data === undefined && !requireDisk ? definition.image : undefined;
+  const image = guest.rebuilds ? imported : vm.spec.image;
+  if (image) volume.image = JSON.stringify({ ...image, backup: undefined });
   if (!isMover(vm)) volume.isNamed = false;
   if (request === undefined) return;
   if (isMover(vm) && request.state === 'Running') world.violate(`${vm.metadata.name} boots a kept disk`);
   if (isMover(vm) && volume.transfer?.state === 'accepted')
     world.seen.push(namespace === owner.namespace ? 'a kept disk moved' : "a deleted namespace's disk moved");
   if (request.transfer) transfer(world, volume, request.transfer, labels?.[BEHAVIOR_LABEL]);
-  const hasDisk = volume.data === undefined ? !requireDisk && !request.transfer : !volume.transfer?.hasYielded;
+  const isBroken = imported?.containerDisk === BROKEN_IMAGE;
+  const hasDisk =
+    volume.data === undefined ? !requireDisk && !request.transfer && !isBroken : !volume.transfer?.hasYielded;
   const isRunning = hasDisk && request.state === 'Running';
   recordPower(cluster, pod, guest, isRunning);
   if (isRunning && before?.state !== 'running') {
@@ -103,7 +108,8 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
     const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
     if (!isOvertaken) checkDataFiles(world, guest, volume, definition);
-    if (!isOvertaken) checkBoot(world, guest, volume);
+    const isRebuilt = checkRebuiltBoot(cluster, vm, pod, volume);
+    if (!isOvertaken && !isRebuilt) checkBoot(world, guest, volume);
     volume.bootCount++;
     world.write(volume);
   }
@@ -113,10 +119,12 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
   // Like the real agent, this one leaves the drive alone during a transfer.
   const isInserted = isRunning && (request.transfer ? before?.cdrom?.isInserted : cdrom?.sha256 !== undefined);
   const isMissing = !hasDisk && !request.transfer && requireDisk;
-  const state = isMissing ? 'failed' : isRunning ? 'running' : 'stopped';
+  const hasFailed = isMissing || (isBroken && request.state === 'Running');
+  const state = hasFailed ? 'failed' : isRunning ? 'running' : 'stopped';
   annotate(cluster, pod, names.POWER_STATUS_ANNOTATION, {
     state,
-    reason: isMissing ? DISK_MISSING : undefined,
+    reason: isMissing ? DISK_MISSING : hasFailed ? 'InvalidImage' : undefined,
+    restart: request.restart && { sequence: request.restart.sequence, result: 'Completed' },
     since: state === before?.state ? before.since : new Date().toISOString(),
     sequence: request.sequence,
     bootCount,
@@ -128,7 +136,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     transfer: request.transfer && volume.transfer,
     snapshot: request.snapshot && simulateSnapshot(request.snapshot),
   } satisfies PowerStatus);
-  const conditions = [{ type: 'Ready', status: isRunning ? 'True' : 'False' }];
+  const conditions = [{ type: 'Ready', status: isRunning && imageOf(volume) !== UNREADY_IMAGE ? 'True' : 'False' }];
   if (state !== before?.state) api.update(pods, pod.metadata, { status: { conditions } });
 }
 

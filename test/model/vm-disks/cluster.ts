@@ -27,6 +27,7 @@ import { isCarryPod, runCarryPod } from './data-files.ts';
 import { checkReboot, evict } from './drains.ts';
 import { checkDeparture, checkProgress } from './fences.ts';
 import { checkFirstDisk, destroy, type Loss } from './invariants.ts';
+import { checkReplacement } from './rebuilds.ts';
 import { runResticPod } from './restic.ts';
 import type { Guest, Volume, World } from './world.ts';
 
@@ -95,6 +96,7 @@ export class Cluster {
         if (taken && before.status?.placement?.state === 'Reserved') taken.guest = world.guestOf(after);
         checkDeparture(this, before, after);
         checkReboot(this, before, after);
+        checkReplacement(this, before, after);
       },
       onEvent(event, isDropped) {
         world.events.push({ ...event, cluster: name, isDropped });

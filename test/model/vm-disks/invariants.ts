@@ -1,4 +1,5 @@
 /** Judges each copy that goes, and each disk that a guest boots from. Nothing here asks the product what is allowed. */
+
 import { listBesideRoot } from '../../../core/compute-node/disks/data-disk-kinds.ts';
 import { hasNoDiskYet } from '../../../core/compute-node/disks/disk.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
@@ -9,6 +10,7 @@ import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
 import type { Cluster } from './cluster.ts';
+import { isGivenUp } from './rebuilds.ts';
 import type { Guest, Snapshot, Volume, World } from './world.ts';
 
 /** Each way in which the last copy of a disk may go, and the reasons of the events that tell of it. */
@@ -17,6 +19,7 @@ export const LOSSES = {
   // Only a claim of the user. A terminating namespace accepts no event. An admission policy warns the person instead.
   'deleted with its namespace': [],
   'its ComputeDisk was deleted': ['DiskErased'],
+  'rebuilds gave it up': ['DiskErased'],
   'its node died': ['NodeUnreachable', 'DeletionBlocked', 'DiskLost'],
   // drains.ts checks that a person has let it stay.
   'its drained node was removed': ['NodeUnreachable', 'DeletionBlocked', 'DiskLost'],
@@ -46,7 +49,7 @@ export function destroy(cluster: Cluster, volume: Volume, loss?: Loss) {
   if (cause === undefined) return world.violate(`the last copy of ${describe(volume)} was erased`);
   world.log(`lost ${describe(volume)}: ${cause}`);
   world.seen.push(cause);
-  if (cause === 'its ComputeDisk was deleted') checkAudited(cluster, volume);
+  if (cause === 'its ComputeDisk was deleted' || cause === 'rebuilds gave it up') checkAudited(cluster, volume);
   const owner = cluster.api.list(computeNodes).find((vm) => world.guestOf(vm) === volume.guest);
   // A VM that is deleted in the moment of its first boot has no disk that the controller knows of.
   const isUnknown = cause === 'deleted with its VM' && owner !== undefined && hasNoDiskYet(owner);
@@ -74,6 +77,7 @@ export const isDiscarded = ({ guest, takenBy, isNamed }: Volume) =>
 
 function findPermission(cluster: Cluster, volume: Volume): Loss | undefined {
   const holder = cluster.api.list(computeNodes).find((vm) => cluster.volumeOf(vm) === volume);
+  if (holder === undefined && !volume.isNamed && isGivenUp(cluster.world, volume)) return 'rebuilds gave it up';
   if (!isDiscarded(volume) || (holder !== undefined && !isTerminating(holder))) return undefined;
   if (volume.isNamed) return 'its ComputeDisk was deleted';
   // The policy covers only the disk that the VM has, and none that a restore has replaced.

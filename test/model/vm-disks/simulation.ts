@@ -5,11 +5,13 @@ import { syncBuiltinESMExports } from 'node:module';
 import { setImmediate } from 'node:timers/promises';
 import { vi } from 'vitest';
 import { Random } from '../random.ts';
-import { ACTIONS, uncordon } from './actions.ts';
+import { ACTIONS } from './actions/all.ts';
+import { uncordon } from './actions/nodes.ts';
 import { drainReplicas } from './budgets.ts';
 import { Cluster } from './cluster.ts';
 import { checkBackupsComplete } from './drained-backups.ts';
 import { hasStrandedVm } from './fences.ts';
+import { checkAbortsEnded } from './rebuilds.ts';
 import { World } from './world.ts';
 
 const ACTION_COUNT = 60;
@@ -52,6 +54,19 @@ const FILE_WEIGHTS = {
   ...{ 'delete a VM': 1, 'take a disk back': 1, 'kill a node': 1, recover: 4 },
 };
 
+const REBUILD_WEIGHTS = {
+  ...{ 'create a VM that rebuilds': 6, write: 8, stop: 1, start: 12, restart: 50, 'restart in the spec': 12, wait: 6 },
+  ...{
+    'change the image': 20,
+    'abort a rebuild': 12,
+    'retry a rebuild': 6,
+    'delete old user data': 6,
+    'lose a pod': 2,
+  },
+  ...{ migrate: 3, drain: 1, uncordon: 12, 'crash the controller': 6, 'back up': 1, 'erase a disk': 1 },
+  ...{ 'add or remove a data disk': 2, 'delete a VM': 1, 'choose a disk': 12 },
+};
+
 const repeatByWeight = (weights: Record<string, number>) =>
   Object.entries(weights).flatMap(([name, weight]) => Array<string>(weight).fill(name));
 
@@ -63,7 +78,7 @@ const listWeighted = (theme: string[]) =>
 /** A list as `subject` is a script: the names of the actions to take, in order. Needs a manual test clock. */
 export async function simulate(
   seed: number,
-  subject: 'disks' | 'fences' | 'backups' | 'budgets' | 'files' | string[] = 'disks',
+  subject: 'disks' | 'fences' | 'backups' | 'budgets' | 'files' | 'rebuilds' | string[] = 'disks',
   copies?: World['copies'],
 ) {
   vi.setSystemTime(Date.UTC(2026, 0, 1));
@@ -73,6 +88,7 @@ export async function simulate(
     if (subject === 'disks') await run(world, ['east', 'west'], listWeighted(THEMES[seed % THEMES.length]!));
     else if (subject === 'backups') await runDrainedBackups(world);
     else if (subject === 'budgets') await runBudgets(world);
+    else if (subject === 'rebuilds') await runRebuilds(world);
     else if (subject === 'files')
       await run(
         Object.assign(world, { hasDataFiles: true, dataDiskChance: 0 }),
@@ -105,6 +121,16 @@ async function runDrainedBackups(world: World) {
       for (const machine of cluster.machines.values()) uncordon(cluster, machine);
     },
   );
+}
+
+async function runRebuilds(world: World) {
+  const cluster = new Cluster(world, 'east');
+  await act(world, [cluster], repeatByWeight(REBUILD_WEIGHTS));
+  for (const machine of cluster.machines.values()) uncordon(cluster, machine);
+  cluster.controller.restart();
+  await runTicks(world, [cluster], SCRIPT_TIMEOUT_TICKS);
+  checkAbortsEnded(cluster);
+  await finish(world, [cluster]);
 }
 
 function runBudgets(world: World) {

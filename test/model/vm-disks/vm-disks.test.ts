@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { useTestClock } from '../../support/test-clock.ts';
 import { IS_FULL, seeds } from '../../support/tier.ts';
-import { ACTIONS } from './actions.ts';
+import { ACTIONS } from './actions/all.ts';
 import { BUDGET_SITUATIONS } from './budgets.ts';
 import { FILE_SITUATIONS } from './data-files.ts';
 import { BACKUP_SITUATIONS } from './drained-backups.ts';
 import { DRAIN_SITUATIONS } from './drains.ts';
 import { FENCE_SITUATIONS } from './fences.ts';
 import { LOSSES } from './invariants.ts';
+import { REBUILD_SITUATIONS } from './rebuilds.ts';
 import { simulate } from './simulation.ts';
 
 useTestClock('manual');
@@ -73,7 +74,7 @@ const RETURNS = [
 /** Seeds 1 to 16, which every gate plays, reach all of these. */
 const DISK_SITUATIONS = [
   ...Object.keys(ACTIONS).filter((name) => ACTIONS[name]![0] > 0 && !FENCE_ACTIONS.includes(name)),
-  ...Object.keys(LOSSES),
+  ...Object.keys(LOSSES).filter((loss) => !REBUILD_SITUATIONS.includes(loss)),
   ...DRAIN_SITUATIONS,
   'a VM got its disk back',
   ...['a disk moved', 'a disk was restored', 'a disk was restored elsewhere'],
@@ -142,6 +143,9 @@ test("a drain keeps as many replicas serving as the user's budget asks for, and 
 
 test('a data disk beside the root disk keeps its data, unless a person takes it back or its node dies', () =>
   check('files', FILE_SITUATIONS, 8));
+
+test('a rebuild needs a request, keeps every write to a data disk and the last good root disk, and can be aborted', () =>
+  check('rebuilds', REBUILD_SITUATIONS, 8));
 
 test('an excluded data disk keeps its latest data through a restore in place and its undo', async () => {
   const restore = ['restore in place', 'see a restore end', 'write', 'undo a restore', 'see an undo end'];

@@ -12,6 +12,22 @@ type Data = string;
 /** The data disks beside a root disk, by name. It is replaced, and never changed. */
 type Files = Readonly<Record<string, Data>>;
 
+/** Each image has user data of its own, so its name stands for both. */
+export interface Rebuilds {
+  /** The image of its latest boot, and whether the guest has been ready on that disk. */
+  image?: string;
+  wasReady?: boolean;
+  /** What the latest start, restart or abort allows. */
+  request?: { image: string; isAbort: boolean };
+  /** The image of the spec, from an abort until a retry or an edit. */
+  aborted?: string;
+  /** That abort found a good disk of another image. */
+  mustReturn?: boolean;
+  /** It has got another root disk since its latest boot. */
+  isReplaced?: boolean;
+  lastGood?: { data?: Data; image?: string };
+}
+
 /** One ComputeNode, from its creation on. */
 export interface Guest {
   uid: string;
@@ -34,6 +50,8 @@ export interface Guest {
   root?: string;
   /** The nodes that a person has told it to leave with `recover`. */
   sentOff: Set<string>;
+  /** Only for a VM that has opted in. */
+  rebuilds?: Rebuilds;
   /** For how long the controller has been up while the VM should be coming back from a fenced node. */
   strandedTicks?: number;
 }
@@ -51,7 +69,7 @@ export interface Volume {
   /** The name of a data disk. */
   unreadableFile?: string;
   guest?: Guest;
-  /** The `spec.image` of the last VM that asked for one. */
+  /** The `spec.image` of the last VM that asked for one. With a rebuild, the one that was imported. */
   image?: string;
   /** The VM that named the disk before its erasure began. */
   takenBy?: Guest;
