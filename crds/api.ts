@@ -238,6 +238,7 @@ export const MAX_LINEAGE = 16;
 
 /** How many removed SSH keys the status of a VM remembers. */
 export const MAX_REMOVED_SSH_KEYS = 128;
+export const MAX_SPENT_DISKS = 8;
 
 /** In `spec.players.headers`. An admission policy has one check for each. */
 export const MAX_PLAYER_HEADERS = 4;

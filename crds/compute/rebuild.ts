@@ -1,11 +1,11 @@
 /** What the status of a ComputeNode records about the source of its root disk, and the rules for changing that source. */
+
 import { z } from 'zod';
+import { MAX_SPENT_DISKS } from '../api.ts';
 import { count, timestamp } from '../primitives.ts';
 import type { Rule } from '../rule.ts';
 import { describedAt } from '../structural.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES } from './disks.ts';
-
-export const MAX_SPENT_DISKS = 8;
 
 const name = z.string().max(253);
 const text = (maxLength: number): z.ZodOptional<z.ZodString> => z.string().max(maxLength).optional();

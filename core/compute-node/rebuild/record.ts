@@ -1,7 +1,8 @@
 /** Keeps `status.root` current, and decides which one root disk a VM keeps besides its own. */
+import { MAX_SPENT_DISKS } from '../../../crds/api.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import { type Build, MAX_SPENT_DISKS, type PreviousDisk, type RootStatus } from '../../../crds/compute/rebuild.ts';
+import type { Build, PreviousDisk, RootStatus } from '../../../crds/compute/rebuild.ts';
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import { pendingCarry } from '../restore/carry.ts';
