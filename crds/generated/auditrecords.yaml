@@ -18,18 +18,10 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: IN
-          type: string
-          jsonPath: .spec.namespace
-        - name: POD
-          type: string
-          jsonPath: .spec.pod
-        - name: CAUSE
-          type: string
-          jsonPath: .spec.stop.cause
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: IN, type: string, jsonPath: .spec.namespace}
+        - {name: POD, type: string, jsonPath: .spec.pod}
+        - {name: CAUSE, type: string, jsonPath: .spec.stop.cause}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
       schema:
@@ -38,12 +30,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the AuditRecord.
               type: object

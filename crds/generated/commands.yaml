@@ -18,28 +18,13 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: KIND
-          type: string
-          jsonPath: .spec.target.kind
-        - name: TARGET
-          type: string
-          jsonPath: .spec.target.name
-        - name: VERB
-          type: string
-          jsonPath: .spec.verb
-        - name: USER
-          type: string
-          jsonPath: .spec.user
-        - name: PHASE
-          type: string
-          jsonPath: .status.phase
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.message
-          priority: 1
+        - {name: KIND, type: string, jsonPath: .spec.target.kind}
+        - {name: TARGET, type: string, jsonPath: .spec.target.name}
+        - {name: VERB, type: string, jsonPath: .spec.verb}
+        - {name: USER, type: string, jsonPath: .spec.user}
+        - {name: PHASE, type: string, jsonPath: .status.phase}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: .status.message, priority: 1}
       subresources:
         status: {}
       schema:
@@ -48,12 +33,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the Command.
               type: object

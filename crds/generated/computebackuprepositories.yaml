@@ -18,25 +18,12 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: PHASE
-          type: string
-          jsonPath: .status.phase
-        - name: REASON
-          type: string
-          jsonPath: .status.reason
-        - name: BACKUPS
-          type: integer
-          jsonPath: .status.snapshots
-        - name: VERIFIED
-          type: date
-          jsonPath: .status.verifiedAt
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.message
-          priority: 1
+        - {name: PHASE, type: string, jsonPath: .status.phase}
+        - {name: REASON, type: string, jsonPath: .status.reason}
+        - {name: BACKUPS, type: integer, jsonPath: .status.snapshots}
+        - {name: VERIFIED, type: date, jsonPath: .status.verifiedAt}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: .status.message, priority: 1}
       subresources:
         status: {}
       schema:
@@ -45,16 +32,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the ComputeBackupRepository.
               type: object
@@ -159,16 +142,12 @@ spec:
                   description: Short IDs of the snapshots that the last verification found damaged.
                   maxItems: 4096
                   type: array
-                  items:
-                    type: string
-                    maxLength: 8
+                  items: {type: string, maxLength: 8}
                 checkedSuspects:
                   description: Short IDs of the snapshots that were verified after a report of damage. They start no verification.
                   maxItems: 4096
                   type: array
-                  items:
-                    type: string
-                    maxLength: 8
+                  items: {type: string, maxLength: 8}
                 prunedAt:
                   description: When unused data was last removed.
                   type: string
@@ -288,9 +267,7 @@ spec:
                       description: The snapshots that counted as damaged when a `Verify` began.
                       maxItems: 4096
                       type: array
-                      items:
-                        type: string
-                        maxLength: 8
+                      items: {type: string, maxLength: 8}
                 stepError:
                   description: Why the next step cannot complete.
                   type: object

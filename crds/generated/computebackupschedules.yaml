@@ -18,37 +18,16 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: REPOSITORY
-          type: string
-          jsonPath: .spec.repository
-        - name: CRON
-          type: string
-          jsonPath: .spec.cron
-        - name: READY
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].status
-        - name: REASON
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        - name: VMS
-          type: integer
-          jsonPath: .status.computeNodes
-        - name: CLAIMS
-          type: integer
-          jsonPath: .status.claims
-        - name: LAST_RUN
-          type: date
-          jsonPath: .status.lastRunAt
-        - name: NEXT_RUN
-          type: string
-          jsonPath: .status.nextRunAt
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].message
-          priority: 1
+        - {name: REPOSITORY, type: string, jsonPath: .spec.repository}
+        - {name: CRON, type: string, jsonPath: .spec.cron}
+        - {name: READY, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+        - {name: REASON, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: VMS, type: integer, jsonPath: .status.computeNodes}
+        - {name: CLAIMS, type: integer, jsonPath: .status.claims}
+        - {name: LAST_RUN, type: date, jsonPath: .status.lastRunAt}
+        - {name: NEXT_RUN, type: string, jsonPath: .status.nextRunAt}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].message', priority: 1}
       subresources:
         status: {}
       schema:
@@ -57,16 +36,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the ComputeBackupSchedule.
               type: object

@@ -18,24 +18,12 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: ZONE
-          type: string
-          jsonPath: .spec.availabilityZone
-        - name: STATUS
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        - name: CORDONED
-          type: boolean
-          jsonPath: .spec.cordoned
-        - name: NODES
-          type: integer
-          jsonPath: .status.nodes
-        - name: VMS
-          type: integer
-          jsonPath: .status.computeNodes
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: ZONE, type: string, jsonPath: .spec.availabilityZone}
+        - {name: STATUS, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: CORDONED, type: boolean, jsonPath: .spec.cordoned}
+        - {name: NODES, type: integer, jsonPath: .status.nodes}
+        - {name: VMS, type: integer, jsonPath: .status.computeNodes}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
       schema:
@@ -44,12 +32,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the ComputeCluster.
               type: object

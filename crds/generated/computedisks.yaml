@@ -18,34 +18,15 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: STATE
-          type: string
-          jsonPath: .spec.state
-        - name: REASON
-          type: string
-          jsonPath: .spec.reason
-        - name: LAST_VM
-          type: string
-          jsonPath: .spec.lastUsedBy.name
-        - name: STORAGE
-          type: string
-          jsonPath: .spec.storage
-        - name: CLUSTER
-          type: string
-          jsonPath: .spec.cluster
-        - name: NODE
-          type: string
-          jsonPath: .spec.node
-        - name: SIZE_MIB
-          type: integer
-          jsonPath: .spec.sizeMiB
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .spec.message
-          priority: 1
+        - {name: STATE, type: string, jsonPath: .spec.state}
+        - {name: REASON, type: string, jsonPath: .spec.reason}
+        - {name: LAST_VM, type: string, jsonPath: .spec.lastUsedBy.name}
+        - {name: STORAGE, type: string, jsonPath: .spec.storage}
+        - {name: CLUSTER, type: string, jsonPath: .spec.cluster}
+        - {name: NODE, type: string, jsonPath: .spec.node}
+        - {name: SIZE_MIB, type: integer, jsonPath: .spec.sizeMiB}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: .spec.message, priority: 1}
       subresources:
         status: {}
       schema:
@@ -54,12 +35,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the ComputeDisk.
               type: object

@@ -18,45 +18,18 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: VM
-          type: string
-          jsonPath: .spec.computeNode
-        - name: CLAIM
-          type: string
-          jsonPath: .spec.claim
-        - name: PHASE
-          type: string
-          jsonPath: .status.phase
-        - name: REASON
-          type: string
-          jsonPath: .status.reason
-        - name: SIZE_GIB
-          type: integer
-          jsonPath: .status.sizeGiB
-        - name: CLUSTER
-          type: string
-          jsonPath: .status.cluster
-        - name: REPOSITORY
-          type: string
-          jsonPath: .spec.repository
-        - name: COMPLETED
-          type: date
-          jsonPath: .status.completedAt
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: NODE
-          type: string
-          jsonPath: .status.node
-          priority: 1
-        - name: TAKEN_BY
-          type: string
-          jsonPath: .status.snapshot.vm.clusterUid
-          priority: 1
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.message
-          priority: 1
+        - {name: VM, type: string, jsonPath: .spec.computeNode}
+        - {name: CLAIM, type: string, jsonPath: .spec.claim}
+        - {name: PHASE, type: string, jsonPath: .status.phase}
+        - {name: REASON, type: string, jsonPath: .status.reason}
+        - {name: SIZE_GIB, type: integer, jsonPath: .status.sizeGiB}
+        - {name: CLUSTER, type: string, jsonPath: .status.cluster}
+        - {name: REPOSITORY, type: string, jsonPath: .spec.repository}
+        - {name: COMPLETED, type: date, jsonPath: .status.completedAt}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: NODE, type: string, jsonPath: .status.node, priority: 1}
+        - {name: TAKEN_BY, type: string, jsonPath: .status.snapshot.vm.clusterUid, priority: 1}
+        - {name: MESSAGE, type: string, jsonPath: .status.message, priority: 1}
       subresources:
         status: {}
       schema:
@@ -65,16 +38,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the ComputeNodeBackup.
               type: object
@@ -308,9 +277,7 @@ spec:
                       minItems: 1
                       maxItems: 16
                       type: array
-                      items:
-                        type: string
-                        maxLength: 253
+                      items: {type: string, maxLength: 253}
                 restore:
                   description: Restores another backup to the claim afterwards, as `holdfast restore` does. Immutable.
                   type: object
@@ -384,10 +351,7 @@ spec:
                           description: Its further groups.
                           maxItems: 64
                           type: array
-                          items:
-                            type: integer
-                            minimum: 0
-                            format: int64
+                          items: {type: integer, minimum: 0, format: int64}
             status:
               description: Most recently observed state. Written by the controller.
               default:
@@ -499,9 +463,7 @@ spec:
                       description: The names of its data disks that the backup does not have.
                       maxItems: 8
                       type: array
-                      items:
-                        type: string
-                        maxLength: 253
+                      items: {type: string, maxLength: 253}
                 snapshot:
                   description: The backup in its repository, once it is complete.
                   type: object
@@ -582,23 +544,17 @@ spec:
                                 maxItems: 4
                                 type: array
                                 description: Its access modes.
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                         dataDiskFiles:
                           description: The names of the data disks in the backup that were files beside the root disk.
                           maxItems: 8
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         skippedDataDisks:
                           description: The names of its data disks that the backup does not have.
                           maxItems: 8
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         hasUserData:
                           type: boolean
                           description: True if the snapshot has its user data.
@@ -664,16 +620,12 @@ spec:
                           maxItems: 4
                           type: array
                           description: Its access modes.
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         labels:
                           description: Its labels.
                           type: object
                           maxProperties: 64
-                          additionalProperties:
-                            type: string
-                            maxLength: 253
+                          additionalProperties: {type: string, maxLength: 253}
                         server:
                           description: The server that ran on it, or last did.
                           type: object
@@ -722,10 +674,7 @@ spec:
                               description: Its further groups.
                               maxItems: 64
                               type: array
-                              items:
-                                type: integer
-                                minimum: 0
-                                format: int64
+                              items: {type: integer, minimum: 0, format: int64}
                         consistency:
                           type: string
                           enum: [Stopped, Held, Running]
@@ -825,10 +774,7 @@ spec:
                       description: Its further groups.
                       maxItems: 64
                       type: array
-                      items:
-                        type: integer
-                        minimum: 0
-                        format: int64
+                      items: {type: integer, minimum: 0, format: int64}
                 hold:
                   description: Set from the start of `spec.hooks.before` until `after` has succeeded.
                   type: object

@@ -18,28 +18,13 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: PHASE
-          type: string
-          jsonPath: .status.phase
-        - name: REASON
-          type: string
-          jsonPath: .status.reason
-        - name: ADDRESS
-          type: string
-          jsonPath: .status.address
-        - name: CLUSTER
-          type: string
-          jsonPath: .status.placement.cluster
-        - name: NODE
-          type: string
-          jsonPath: .status.placement.node
-        - name: BOOTS
-          type: integer
-          jsonPath: .status.bootCount
-          priority: 1
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: PHASE, type: string, jsonPath: .status.phase}
+        - {name: REASON, type: string, jsonPath: .status.reason}
+        - {name: ADDRESS, type: string, jsonPath: .status.address}
+        - {name: CLUSTER, type: string, jsonPath: .status.placement.cluster}
+        - {name: NODE, type: string, jsonPath: .status.placement.node}
+        - {name: BOOTS, type: integer, jsonPath: .status.bootCount, priority: 1}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
       schema:
@@ -97,16 +82,12 @@ spec:
               reason: FieldValueInvalid
               fieldPath: .spec.root.sizeGiB
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 50
+                name: {type: string, maxLength: 50}
             spec:
               description: Specification of the ComputeNode.
               type: object
@@ -813,9 +794,7 @@ spec:
                       description: Pod annotations that request a fixed address from the CNI plugin. The controller's `--vm-pod-annotations` lists the allowed keys.
                       type: object
                       maxProperties: 8
-                      additionalProperties:
-                        type: string
-                        maxLength: 1024
+                      additionalProperties: {type: string, maxLength: 1024}
                 sshKeys:
                   description: Public SSH keys on the config drive. A change, including a removal, reaches a guest that runs qemu-guest-agent.
                   maxItems: 32
@@ -1023,9 +1002,7 @@ spec:
                     - rule: self.all(key, key != 'dsmode' && size(key) <= 255)
                       message: A key must have at most 255 characters and must not be dsmode, which cloud-init reserves.
                       reason: FieldValueInvalid
-                  additionalProperties:
-                    type: string
-                    maxLength: 255
+                  additionalProperties: {type: string, maxLength: 255}
                 migration:
                   description: When the VM moves to another node by itself.
                   type: object
@@ -1283,16 +1260,12 @@ spec:
                   description: The static addresses that the guest got at its first boot, as `attachment=address`.
                   maxItems: 4
                   type: array
-                  items:
-                    type: string
-                    maxLength: 269
+                  items: {type: string, maxLength: 269}
                 guestAddresses:
                   description: The IP addresses that the guest claims to have. Absent unless it runs qemu-guest-agent.
                   maxItems: 16
                   type: array
-                  items:
-                    type: string
-                    maxLength: 45
+                  items: {type: string, maxLength: 45}
                 sshKeys:
                   description: The edits of `spec.sshKeys`, and how far the guest has them.
                   type: object
@@ -1302,16 +1275,12 @@ spec:
                       maxItems: 32
                       type: array
                       description: The last characters of each key in `spec.sshKeys`.
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     applied:
                       description: The same for the keys that the guest was last given. Absent after a restore.
                       maxItems: 32
                       type: array
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     recovery:
                       description: The `recovery.sequence` of the latest restore.
                       type: integer
@@ -1322,9 +1291,7 @@ spec:
                       description: The same for the keys that were removed, newest first. They are removed again after each boot.
                       maxItems: 128
                       type: array
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     revision:
                       description: Increases with each edit. Absent while the keys are left to cloud-init.
                       type: integer
@@ -1335,9 +1302,7 @@ spec:
                       description: The accounts of the guest that got the keys.
                       maxItems: 8
                       type: array
-                      items:
-                        type: string
-                        maxLength: 32
+                      items: {type: string, maxLength: 32}
                 unendedFreeze:
                   description: When a freeze began that has not ended, or not in time. While it is set, backups take no other.
                   type: string
@@ -1410,26 +1375,13 @@ spec:
                           description: Its image. For its fields, see `spec.image`.
                           type: object
                           properties:
-                            containerDisk:
-                              type: string
-                              maxLength: 512
-                            pullSecretName:
-                              type: string
-                              maxLength: 253
-                            url:
-                              type: string
-                              maxLength: 2048
-                            sha256:
-                              type: string
-                              maxLength: 64
-                            caBundle:
-                              type: string
-                              maxLength: 32768
-                            proxy:
-                              type: string
-                              maxLength: 512
-                            empty:
-                              type: boolean
+                            containerDisk: {type: string, maxLength: 512}
+                            pullSecretName: {type: string, maxLength: 253}
+                            url: {type: string, maxLength: 2048}
+                            sha256: {type: string, maxLength: 64}
+                            caBundle: {type: string, maxLength: 32768}
+                            proxy: {type: string, maxLength: 512}
+                            empty: {type: boolean}
                         imageId:
                           description: A hash of its image, if only that is known.
                           type: string
@@ -1439,12 +1391,8 @@ spec:
                           type: object
                           required: [name, key]
                           properties:
-                            name:
-                              type: string
-                              maxLength: 253
-                            key:
-                              type: string
-                              maxLength: 253
+                            name: {type: string, maxLength: 253}
+                            key: {type: string, maxLength: 253}
                         isImporting:
                           description: True from a rebuild until the first boot.
                           type: boolean
@@ -1466,45 +1414,23 @@ spec:
                             image:
                               type: object
                               properties:
-                                containerDisk:
-                                  type: string
-                                  maxLength: 512
-                                pullSecretName:
-                                  type: string
-                                  maxLength: 253
-                                url:
-                                  type: string
-                                  maxLength: 2048
-                                sha256:
-                                  type: string
-                                  maxLength: 64
-                                caBundle:
-                                  type: string
-                                  maxLength: 32768
-                                proxy:
-                                  type: string
-                                  maxLength: 512
-                                empty:
-                                  type: boolean
-                            imageId:
-                              type: string
-                              maxLength: 253
+                                containerDisk: {type: string, maxLength: 512}
+                                pullSecretName: {type: string, maxLength: 253}
+                                url: {type: string, maxLength: 2048}
+                                sha256: {type: string, maxLength: 64}
+                                caBundle: {type: string, maxLength: 32768}
+                                proxy: {type: string, maxLength: 512}
+                                empty: {type: boolean}
+                            imageId: {type: string, maxLength: 253}
                             userDataSecretRef:
                               type: object
                               required: [name, key]
                               properties:
-                                name:
-                                  type: string
-                                  maxLength: 253
-                                key:
-                                  type: string
-                                  maxLength: 253
-                            isImporting:
-                              type: boolean
-                            wasReady:
-                              type: boolean
-                            isAborted:
-                              type: boolean
+                                name: {type: string, maxLength: 253}
+                                key: {type: string, maxLength: 253}
+                            isImporting: {type: boolean}
+                            wasReady: {type: boolean}
+                            isAborted: {type: boolean}
                         node:
                           type: string
                           maxLength: 253
@@ -1576,9 +1502,7 @@ spec:
                       description: The latest root disks that rebuilds gave up.
                       maxItems: 8
                       type: array
-                      items:
-                        type: string
-                        maxLength: 253
+                      items: {type: string, maxLength: 253}
                 rootSizeGiB:
                   description: Size of the root disk, rounded up. Known once the VM has booted.
                   type: integer
@@ -1733,11 +1657,7 @@ spec:
                       description: The host CPU of each vCPU, with `pinCPUs`.
                       maxItems: 255
                       type: array
-                      items:
-                        type: integer
-                        minimum: 0
-                        maximum: 2147483647
-                        format: int32
+                      items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                     cpuMillis:
                       type: integer
                       description: Reserved host CPU in millicores, after overcommit.
@@ -1782,9 +1702,7 @@ spec:
                           description: Those of the first card.
                           maxItems: 16
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         extraCards:
                           description: The extra cards.
                           maxItems: 3
@@ -1819,16 +1737,12 @@ spec:
                                 description: Its DNS servers.
                                 maxItems: 3
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                               allowedMACs:
                                 description: Its further MAC addresses.
                                 maxItems: 16
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                         diskBus:
                           description: The bus of the disks. Absent for `Virtio`.
                           type: string
@@ -1980,54 +1894,23 @@ spec:
                   type: object
                   required: [cluster, clusterUid, node, cpuMillis, memoryMiB]
                   properties:
-                    cluster:
-                      type: string
-                      maxLength: 253
-                    clusterUid:
-                      type: string
-                      maxLength: 253
-                    node:
-                      type: string
-                      maxLength: 253
-                    numaNode:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
+                    cluster: {type: string, maxLength: 253}
+                    clusterUid: {type: string, maxLength: 253}
+                    node: {type: string, maxLength: 253}
+                    numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                     pinnedCPUs:
                       maxItems: 255
                       type: array
-                      items:
-                        type: integer
-                        minimum: 0
-                        maximum: 2147483647
-                        format: int32
-                    cpuMillis:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
-                    memoryMiB:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
-                    isDiskOnly:
-                      type: boolean
+                      items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    isDiskOnly: {type: boolean}
                     machine:
                       type: object
                       required: [vcpus, memoryMiB]
                       properties:
-                        vcpus:
-                          type: integer
-                          minimum: 1
-                          maximum: 255
-                          format: int32
-                        memoryMiB:
-                          type: integer
-                          minimum: 64
-                          maximum: 4194304
-                          format: int32
+                        vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                        memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                         networkMode:
                           type: string
                           enum: [Bridge, User, Nat, Attached]
@@ -2037,9 +1920,7 @@ spec:
                         allowedMACs:
                           maxItems: 16
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         extraCards:
                           maxItems: 3
                           type: array
@@ -2047,44 +1928,26 @@ spec:
                             type: object
                             required: [slot, attachment]
                             properties:
-                              slot:
-                                type: integer
-                                minimum: 1
-                                maximum: 3
-                                format: int32
-                              attachment:
-                                type: string
-                                maxLength: 253
-                              mac:
-                                type: string
-                                maxLength: 253
-                              address:
-                                type: string
-                                maxLength: 253
-                              gateway:
-                                type: string
-                                maxLength: 253
+                              slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                              attachment: {type: string, maxLength: 253}
+                              mac: {type: string, maxLength: 253}
+                              address: {type: string, maxLength: 253}
+                              gateway: {type: string, maxLength: 253}
                               nameservers:
                                 maxItems: 3
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                               allowedMACs:
                                 maxItems: 16
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                         diskBus:
                           type: string
                           enum: [Virtio, SATA]
                         guestOS:
                           type: string
                           enum: [Linux, Windows]
-                        cpuModel:
-                          type: string
-                          maxLength: 253
+                        cpuModel: {type: string, maxLength: 253}
                         dataDisks:
                           maxItems: 8
                           type: array
@@ -2092,36 +1955,20 @@ spec:
                             type: object
                             required: [name, volumeMode]
                             properties:
-                              name:
-                                type: string
-                                maxLength: 253
-                              claimName:
-                                type: string
-                                maxLength: 253
+                              name: {type: string, maxLength: 253}
+                              claimName: {type: string, maxLength: 253}
                               volumeMode:
                                 type: string
                                 enum: [Filesystem, Block]
-                              sizeMiB:
-                                type: integer
-                                minimum: 0
-                                maximum: 2147483647
-                                format: int32
-                              isShared:
-                                type: boolean
+                              sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                              isShared: {type: boolean}
                         cdrom:
                           type: object
                           properties:
-                            containerDisk:
-                              type: string
-                              maxLength: 512
-                            pullSecretName:
-                              type: string
-                              maxLength: 253
-                            sha256:
-                              type: string
-                              maxLength: 64
-                            bootFirst:
-                              type: boolean
+                            containerDisk: {type: string, maxLength: 512}
+                            pullSecretName: {type: string, maxLength: 253}
+                            sha256: {type: string, maxLength: 64}
+                            bootFirst: {type: boolean}
                         readinessProbe:
                           type: object
                           properties:
@@ -2129,52 +1976,22 @@ spec:
                               type: object
                               required: [port]
                               properties:
-                                port:
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 65535
-                                  format: int32
+                                port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                             httpGet:
                               type: object
                               required: [port]
                               properties:
-                                port:
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 65535
-                                  format: int32
-                                path:
-                                  default: /
-                                  type: string
-                                  maxLength: 512
+                                port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                path: {default: /, type: string, maxLength: 512}
                                 scheme:
                                   default: HTTP
                                   type: string
                                   enum: [HTTP, HTTPS]
-                            periodSeconds:
-                              default: 5
-                              type: integer
-                              minimum: 1
-                              maximum: 3600
-                              format: int32
-                            timeoutSeconds:
-                              default: 3
-                              type: integer
-                              minimum: 1
-                              maximum: 60
-                              format: int32
-                            failureThreshold:
-                              default: 3
-                              type: integer
-                              minimum: 1
-                              maximum: 100
-                              format: int32
-                    diskId:
-                      type: string
-                      maxLength: 253
-                    claimName:
-                      type: string
-                      maxLength: 253
+                            periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                            timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                            failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                    diskId: {type: string, maxLength: 253}
+                    claimName: {type: string, maxLength: 253}
                 refusedChange:
                   description: A spec change that Holdfast reverted, because the cluster did not run the new pod.
                   type: object
@@ -2200,54 +2017,23 @@ spec:
                   type: object
                   required: [cluster, clusterUid, node, cpuMillis, memoryMiB]
                   properties:
-                    cluster:
-                      type: string
-                      maxLength: 253
-                    clusterUid:
-                      type: string
-                      maxLength: 253
-                    node:
-                      type: string
-                      maxLength: 253
-                    numaNode:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
+                    cluster: {type: string, maxLength: 253}
+                    clusterUid: {type: string, maxLength: 253}
+                    node: {type: string, maxLength: 253}
+                    numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                     pinnedCPUs:
                       maxItems: 255
                       type: array
-                      items:
-                        type: integer
-                        minimum: 0
-                        maximum: 2147483647
-                        format: int32
-                    cpuMillis:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
-                    memoryMiB:
-                      type: integer
-                      minimum: 0
-                      maximum: 2147483647
-                      format: int32
-                    isDiskOnly:
-                      type: boolean
+                      items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                    isDiskOnly: {type: boolean}
                     machine:
                       type: object
                       required: [vcpus, memoryMiB]
                       properties:
-                        vcpus:
-                          type: integer
-                          minimum: 1
-                          maximum: 255
-                          format: int32
-                        memoryMiB:
-                          type: integer
-                          minimum: 64
-                          maximum: 4194304
-                          format: int32
+                        vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                        memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                         networkMode:
                           type: string
                           enum: [Bridge, User, Nat, Attached]
@@ -2257,9 +2043,7 @@ spec:
                         allowedMACs:
                           maxItems: 16
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         extraCards:
                           maxItems: 3
                           type: array
@@ -2267,44 +2051,26 @@ spec:
                             type: object
                             required: [slot, attachment]
                             properties:
-                              slot:
-                                type: integer
-                                minimum: 1
-                                maximum: 3
-                                format: int32
-                              attachment:
-                                type: string
-                                maxLength: 253
-                              mac:
-                                type: string
-                                maxLength: 253
-                              address:
-                                type: string
-                                maxLength: 253
-                              gateway:
-                                type: string
-                                maxLength: 253
+                              slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                              attachment: {type: string, maxLength: 253}
+                              mac: {type: string, maxLength: 253}
+                              address: {type: string, maxLength: 253}
+                              gateway: {type: string, maxLength: 253}
                               nameservers:
                                 maxItems: 3
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                               allowedMACs:
                                 maxItems: 16
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 253
+                                items: {type: string, maxLength: 253}
                         diskBus:
                           type: string
                           enum: [Virtio, SATA]
                         guestOS:
                           type: string
                           enum: [Linux, Windows]
-                        cpuModel:
-                          type: string
-                          maxLength: 253
+                        cpuModel: {type: string, maxLength: 253}
                         dataDisks:
                           maxItems: 8
                           type: array
@@ -2312,36 +2078,20 @@ spec:
                             type: object
                             required: [name, volumeMode]
                             properties:
-                              name:
-                                type: string
-                                maxLength: 253
-                              claimName:
-                                type: string
-                                maxLength: 253
+                              name: {type: string, maxLength: 253}
+                              claimName: {type: string, maxLength: 253}
                               volumeMode:
                                 type: string
                                 enum: [Filesystem, Block]
-                              sizeMiB:
-                                type: integer
-                                minimum: 0
-                                maximum: 2147483647
-                                format: int32
-                              isShared:
-                                type: boolean
+                              sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                              isShared: {type: boolean}
                         cdrom:
                           type: object
                           properties:
-                            containerDisk:
-                              type: string
-                              maxLength: 512
-                            pullSecretName:
-                              type: string
-                              maxLength: 253
-                            sha256:
-                              type: string
-                              maxLength: 64
-                            bootFirst:
-                              type: boolean
+                            containerDisk: {type: string, maxLength: 512}
+                            pullSecretName: {type: string, maxLength: 253}
+                            sha256: {type: string, maxLength: 64}
+                            bootFirst: {type: boolean}
                         readinessProbe:
                           type: object
                           properties:
@@ -2349,52 +2099,22 @@ spec:
                               type: object
                               required: [port]
                               properties:
-                                port:
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 65535
-                                  format: int32
+                                port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                             httpGet:
                               type: object
                               required: [port]
                               properties:
-                                port:
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 65535
-                                  format: int32
-                                path:
-                                  default: /
-                                  type: string
-                                  maxLength: 512
+                                port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                path: {default: /, type: string, maxLength: 512}
                                 scheme:
                                   default: HTTP
                                   type: string
                                   enum: [HTTP, HTTPS]
-                            periodSeconds:
-                              default: 5
-                              type: integer
-                              minimum: 1
-                              maximum: 3600
-                              format: int32
-                            timeoutSeconds:
-                              default: 3
-                              type: integer
-                              minimum: 1
-                              maximum: 60
-                              format: int32
-                            failureThreshold:
-                              default: 3
-                              type: integer
-                              minimum: 1
-                              maximum: 100
-                              format: int32
-                    diskId:
-                      type: string
-                      maxLength: 253
-                    claimName:
-                      type: string
-                      maxLength: 253
+                            periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                            timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                            failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                    diskId: {type: string, maxLength: 253}
+                    claimName: {type: string, maxLength: 253}
                 migration:
                   description: The latest migration to another node.
                   type: object
@@ -2513,54 +2233,23 @@ spec:
                       type: object
                       required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
-                        cluster:
-                          type: string
-                          maxLength: 253
-                        clusterUid:
-                          type: string
-                          maxLength: 253
-                        node:
-                          type: string
-                          maxLength: 253
-                        numaNode:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
+                        cluster: {type: string, maxLength: 253}
+                        clusterUid: {type: string, maxLength: 253}
+                        node: {type: string, maxLength: 253}
+                        numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                         pinnedCPUs:
                           maxItems: 255
                           type: array
-                          items:
-                            type: integer
-                            minimum: 0
-                            maximum: 2147483647
-                            format: int32
-                        cpuMillis:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        memoryMiB:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        isDiskOnly:
-                          type: boolean
+                          items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        isDiskOnly: {type: boolean}
                         machine:
                           type: object
                           required: [vcpus, memoryMiB]
                           properties:
-                            vcpus:
-                              type: integer
-                              minimum: 1
-                              maximum: 255
-                              format: int32
-                            memoryMiB:
-                              type: integer
-                              minimum: 64
-                              maximum: 4194304
-                              format: int32
+                            vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                            memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                             networkMode:
                               type: string
                               enum: [Bridge, User, Nat, Attached]
@@ -2570,9 +2259,7 @@ spec:
                             allowedMACs:
                               maxItems: 16
                               type: array
-                              items:
-                                type: string
-                                maxLength: 253
+                              items: {type: string, maxLength: 253}
                             extraCards:
                               maxItems: 3
                               type: array
@@ -2580,44 +2267,26 @@ spec:
                                 type: object
                                 required: [slot, attachment]
                                 properties:
-                                  slot:
-                                    type: integer
-                                    minimum: 1
-                                    maximum: 3
-                                    format: int32
-                                  attachment:
-                                    type: string
-                                    maxLength: 253
-                                  mac:
-                                    type: string
-                                    maxLength: 253
-                                  address:
-                                    type: string
-                                    maxLength: 253
-                                  gateway:
-                                    type: string
-                                    maxLength: 253
+                                  slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                                  attachment: {type: string, maxLength: 253}
+                                  mac: {type: string, maxLength: 253}
+                                  address: {type: string, maxLength: 253}
+                                  gateway: {type: string, maxLength: 253}
                                   nameservers:
                                     maxItems: 3
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                                   allowedMACs:
                                     maxItems: 16
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                             diskBus:
                               type: string
                               enum: [Virtio, SATA]
                             guestOS:
                               type: string
                               enum: [Linux, Windows]
-                            cpuModel:
-                              type: string
-                              maxLength: 253
+                            cpuModel: {type: string, maxLength: 253}
                             dataDisks:
                               maxItems: 8
                               type: array
@@ -2625,36 +2294,20 @@ spec:
                                 type: object
                                 required: [name, volumeMode]
                                 properties:
-                                  name:
-                                    type: string
-                                    maxLength: 253
-                                  claimName:
-                                    type: string
-                                    maxLength: 253
+                                  name: {type: string, maxLength: 253}
+                                  claimName: {type: string, maxLength: 253}
                                   volumeMode:
                                     type: string
                                     enum: [Filesystem, Block]
-                                  sizeMiB:
-                                    type: integer
-                                    minimum: 0
-                                    maximum: 2147483647
-                                    format: int32
-                                  isShared:
-                                    type: boolean
+                                  sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                                  isShared: {type: boolean}
                             cdrom:
                               type: object
                               properties:
-                                containerDisk:
-                                  type: string
-                                  maxLength: 512
-                                pullSecretName:
-                                  type: string
-                                  maxLength: 253
-                                sha256:
-                                  type: string
-                                  maxLength: 64
-                                bootFirst:
-                                  type: boolean
+                                containerDisk: {type: string, maxLength: 512}
+                                pullSecretName: {type: string, maxLength: 253}
+                                sha256: {type: string, maxLength: 64}
+                                bootFirst: {type: boolean}
                             readinessProbe:
                               type: object
                               properties:
@@ -2662,121 +2315,51 @@ spec:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                                 httpGet:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
-                                    path:
-                                      default: /
-                                      type: string
-                                      maxLength: 512
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                    path: {default: /, type: string, maxLength: 512}
                                     scheme:
                                       default: HTTP
                                       type: string
                                       enum: [HTTP, HTTPS]
-                                periodSeconds:
-                                  default: 5
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 3600
-                                  format: int32
-                                timeoutSeconds:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 60
-                                  format: int32
-                                failureThreshold:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 100
-                                  format: int32
-                        diskId:
-                          type: string
-                          maxLength: 253
-                        claimName:
-                          type: string
-                          maxLength: 253
-                        instanceId:
-                          type: string
-                          maxLength: 253
-                        adoptedBy:
-                          type: string
-                          maxLength: 253
-                        owner:
-                          type: string
-                          maxLength: 253
+                                periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                                timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                                failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                        diskId: {type: string, maxLength: 253}
+                        claimName: {type: string, maxLength: 253}
+                        instanceId: {type: string, maxLength: 253}
+                        adoptedBy: {type: string, maxLength: 253}
+                        owner: {type: string, maxLength: 253}
                         state:
                           type: string
                           enum: [Reserved, Bound, Releasing]
-                        placedAt:
-                          type: string
-                          maxLength: 64
-                          format: date-time
+                        placedAt: {type: string, maxLength: 64, format: date-time}
                     standby:
                       description: The resources reserved on the other node, which runs no pod. A VM with `root.claimName` has this field instead of `peer`. For its fields, see `status.placement`.
                       type: object
                       required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
-                        cluster:
-                          type: string
-                          maxLength: 253
-                        clusterUid:
-                          type: string
-                          maxLength: 253
-                        node:
-                          type: string
-                          maxLength: 253
-                        numaNode:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
+                        cluster: {type: string, maxLength: 253}
+                        clusterUid: {type: string, maxLength: 253}
+                        node: {type: string, maxLength: 253}
+                        numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                         pinnedCPUs:
                           maxItems: 255
                           type: array
-                          items:
-                            type: integer
-                            minimum: 0
-                            maximum: 2147483647
-                            format: int32
-                        cpuMillis:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        memoryMiB:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        isDiskOnly:
-                          type: boolean
+                          items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        isDiskOnly: {type: boolean}
                         machine:
                           type: object
                           required: [vcpus, memoryMiB]
                           properties:
-                            vcpus:
-                              type: integer
-                              minimum: 1
-                              maximum: 255
-                              format: int32
-                            memoryMiB:
-                              type: integer
-                              minimum: 64
-                              maximum: 4194304
-                              format: int32
+                            vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                            memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                             networkMode:
                               type: string
                               enum: [Bridge, User, Nat, Attached]
@@ -2786,9 +2369,7 @@ spec:
                             allowedMACs:
                               maxItems: 16
                               type: array
-                              items:
-                                type: string
-                                maxLength: 253
+                              items: {type: string, maxLength: 253}
                             extraCards:
                               maxItems: 3
                               type: array
@@ -2796,44 +2377,26 @@ spec:
                                 type: object
                                 required: [slot, attachment]
                                 properties:
-                                  slot:
-                                    type: integer
-                                    minimum: 1
-                                    maximum: 3
-                                    format: int32
-                                  attachment:
-                                    type: string
-                                    maxLength: 253
-                                  mac:
-                                    type: string
-                                    maxLength: 253
-                                  address:
-                                    type: string
-                                    maxLength: 253
-                                  gateway:
-                                    type: string
-                                    maxLength: 253
+                                  slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                                  attachment: {type: string, maxLength: 253}
+                                  mac: {type: string, maxLength: 253}
+                                  address: {type: string, maxLength: 253}
+                                  gateway: {type: string, maxLength: 253}
                                   nameservers:
                                     maxItems: 3
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                                   allowedMACs:
                                     maxItems: 16
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                             diskBus:
                               type: string
                               enum: [Virtio, SATA]
                             guestOS:
                               type: string
                               enum: [Linux, Windows]
-                            cpuModel:
-                              type: string
-                              maxLength: 253
+                            cpuModel: {type: string, maxLength: 253}
                             dataDisks:
                               maxItems: 8
                               type: array
@@ -2841,36 +2404,20 @@ spec:
                                 type: object
                                 required: [name, volumeMode]
                                 properties:
-                                  name:
-                                    type: string
-                                    maxLength: 253
-                                  claimName:
-                                    type: string
-                                    maxLength: 253
+                                  name: {type: string, maxLength: 253}
+                                  claimName: {type: string, maxLength: 253}
                                   volumeMode:
                                     type: string
                                     enum: [Filesystem, Block]
-                                  sizeMiB:
-                                    type: integer
-                                    minimum: 0
-                                    maximum: 2147483647
-                                    format: int32
-                                  isShared:
-                                    type: boolean
+                                  sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                                  isShared: {type: boolean}
                             cdrom:
                               type: object
                               properties:
-                                containerDisk:
-                                  type: string
-                                  maxLength: 512
-                                pullSecretName:
-                                  type: string
-                                  maxLength: 253
-                                sha256:
-                                  type: string
-                                  maxLength: 64
-                                bootFirst:
-                                  type: boolean
+                                containerDisk: {type: string, maxLength: 512}
+                                pullSecretName: {type: string, maxLength: 253}
+                                sha256: {type: string, maxLength: 64}
+                                bootFirst: {type: boolean}
                             readinessProbe:
                               type: object
                               properties:
@@ -2878,68 +2425,29 @@ spec:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                                 httpGet:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
-                                    path:
-                                      default: /
-                                      type: string
-                                      maxLength: 512
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                    path: {default: /, type: string, maxLength: 512}
                                     scheme:
                                       default: HTTP
                                       type: string
                                       enum: [HTTP, HTTPS]
-                                periodSeconds:
-                                  default: 5
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 3600
-                                  format: int32
-                                timeoutSeconds:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 60
-                                  format: int32
-                                failureThreshold:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 100
-                                  format: int32
-                        diskId:
-                          type: string
-                          maxLength: 253
-                        claimName:
-                          type: string
-                          maxLength: 253
-                        instanceId:
-                          type: string
-                          maxLength: 253
-                        adoptedBy:
-                          type: string
-                          maxLength: 253
-                        owner:
-                          type: string
-                          maxLength: 253
+                                periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                                timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                                failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                        diskId: {type: string, maxLength: 253}
+                        claimName: {type: string, maxLength: 253}
+                        instanceId: {type: string, maxLength: 253}
+                        adoptedBy: {type: string, maxLength: 253}
+                        owner: {type: string, maxLength: 253}
                         state:
                           type: string
                           enum: [Reserved, Bound, Releasing]
-                        placedAt:
-                          type: string
-                          maxLength: 64
-                          format: date-time
+                        placedAt: {type: string, maxLength: 64, format: date-time}
                     power:
                       description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
@@ -2977,9 +2485,7 @@ spec:
                   description: The earlier names that an existing root disk had when this VM took it. They remain valid in `spec.root.disk`.
                   maxItems: 8
                   type: array
-                  items:
-                    type: string
-                    maxLength: 253
+                  items: {type: string, maxLength: 253}
                 diskOrigin:
                   description: "Set if the VM took an existing root disk: what that had recorded."
                   type: object
@@ -3000,9 +2506,7 @@ spec:
                       description: The `initialAddresses` of its last VM.
                       maxItems: 4
                       type: array
-                      items:
-                        type: string
-                        maxLength: 269
+                      items: {type: string, maxLength: 269}
                 activeCopy:
                   description: The backup or restore that is under way. Other backups, restores and migrations wait for it.
                   type: object
@@ -3245,54 +2749,23 @@ spec:
                       type: object
                       required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                       properties:
-                        cluster:
-                          type: string
-                          maxLength: 253
-                        clusterUid:
-                          type: string
-                          maxLength: 253
-                        node:
-                          type: string
-                          maxLength: 253
-                        numaNode:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
+                        cluster: {type: string, maxLength: 253}
+                        clusterUid: {type: string, maxLength: 253}
+                        node: {type: string, maxLength: 253}
+                        numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                         pinnedCPUs:
                           maxItems: 255
                           type: array
-                          items:
-                            type: integer
-                            minimum: 0
-                            maximum: 2147483647
-                            format: int32
-                        cpuMillis:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        memoryMiB:
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        isDiskOnly:
-                          type: boolean
+                          items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                        isDiskOnly: {type: boolean}
                         machine:
                           type: object
                           required: [vcpus, memoryMiB]
                           properties:
-                            vcpus:
-                              type: integer
-                              minimum: 1
-                              maximum: 255
-                              format: int32
-                            memoryMiB:
-                              type: integer
-                              minimum: 64
-                              maximum: 4194304
-                              format: int32
+                            vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                            memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                             networkMode:
                               type: string
                               enum: [Bridge, User, Nat, Attached]
@@ -3302,9 +2775,7 @@ spec:
                             allowedMACs:
                               maxItems: 16
                               type: array
-                              items:
-                                type: string
-                                maxLength: 253
+                              items: {type: string, maxLength: 253}
                             extraCards:
                               maxItems: 3
                               type: array
@@ -3312,44 +2783,26 @@ spec:
                                 type: object
                                 required: [slot, attachment]
                                 properties:
-                                  slot:
-                                    type: integer
-                                    minimum: 1
-                                    maximum: 3
-                                    format: int32
-                                  attachment:
-                                    type: string
-                                    maxLength: 253
-                                  mac:
-                                    type: string
-                                    maxLength: 253
-                                  address:
-                                    type: string
-                                    maxLength: 253
-                                  gateway:
-                                    type: string
-                                    maxLength: 253
+                                  slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                                  attachment: {type: string, maxLength: 253}
+                                  mac: {type: string, maxLength: 253}
+                                  address: {type: string, maxLength: 253}
+                                  gateway: {type: string, maxLength: 253}
                                   nameservers:
                                     maxItems: 3
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                                   allowedMACs:
                                     maxItems: 16
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 253
+                                    items: {type: string, maxLength: 253}
                             diskBus:
                               type: string
                               enum: [Virtio, SATA]
                             guestOS:
                               type: string
                               enum: [Linux, Windows]
-                            cpuModel:
-                              type: string
-                              maxLength: 253
+                            cpuModel: {type: string, maxLength: 253}
                             dataDisks:
                               maxItems: 8
                               type: array
@@ -3357,36 +2810,20 @@ spec:
                                 type: object
                                 required: [name, volumeMode]
                                 properties:
-                                  name:
-                                    type: string
-                                    maxLength: 253
-                                  claimName:
-                                    type: string
-                                    maxLength: 253
+                                  name: {type: string, maxLength: 253}
+                                  claimName: {type: string, maxLength: 253}
                                   volumeMode:
                                     type: string
                                     enum: [Filesystem, Block]
-                                  sizeMiB:
-                                    type: integer
-                                    minimum: 0
-                                    maximum: 2147483647
-                                    format: int32
-                                  isShared:
-                                    type: boolean
+                                  sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                                  isShared: {type: boolean}
                             cdrom:
                               type: object
                               properties:
-                                containerDisk:
-                                  type: string
-                                  maxLength: 512
-                                pullSecretName:
-                                  type: string
-                                  maxLength: 253
-                                sha256:
-                                  type: string
-                                  maxLength: 64
-                                bootFirst:
-                                  type: boolean
+                                containerDisk: {type: string, maxLength: 512}
+                                pullSecretName: {type: string, maxLength: 253}
+                                sha256: {type: string, maxLength: 64}
+                                bootFirst: {type: boolean}
                             readinessProbe:
                               type: object
                               properties:
@@ -3394,68 +2831,29 @@ spec:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                                 httpGet:
                                   type: object
                                   required: [port]
                                   properties:
-                                    port:
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 65535
-                                      format: int32
-                                    path:
-                                      default: /
-                                      type: string
-                                      maxLength: 512
+                                    port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                    path: {default: /, type: string, maxLength: 512}
                                     scheme:
                                       default: HTTP
                                       type: string
                                       enum: [HTTP, HTTPS]
-                                periodSeconds:
-                                  default: 5
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 3600
-                                  format: int32
-                                timeoutSeconds:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 60
-                                  format: int32
-                                failureThreshold:
-                                  default: 3
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 100
-                                  format: int32
-                        diskId:
-                          type: string
-                          maxLength: 253
-                        claimName:
-                          type: string
-                          maxLength: 253
-                        instanceId:
-                          type: string
-                          maxLength: 253
-                        adoptedBy:
-                          type: string
-                          maxLength: 253
-                        owner:
-                          type: string
-                          maxLength: 253
+                                periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                                timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                                failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                        diskId: {type: string, maxLength: 253}
+                        claimName: {type: string, maxLength: 253}
+                        instanceId: {type: string, maxLength: 253}
+                        adoptedBy: {type: string, maxLength: 253}
+                        owner: {type: string, maxLength: 253}
                         state:
                           type: string
                           enum: [Reserved, Bound, Releasing]
-                        placedAt:
-                          type: string
-                          maxLength: 64
-                          format: date-time
+                        placedAt: {type: string, maxLength: 64, format: date-time}
                     previousSource:
                       description: "After a rebuild: a hash of the image and user data of `previous`."
                       type: string
@@ -3523,54 +2921,23 @@ spec:
                           type: object
                           required: [cluster, clusterUid, node, cpuMillis, memoryMiB, instanceId, state, placedAt]
                           properties:
-                            cluster:
-                              type: string
-                              maxLength: 253
-                            clusterUid:
-                              type: string
-                              maxLength: 253
-                            node:
-                              type: string
-                              maxLength: 253
-                            numaNode:
-                              type: integer
-                              minimum: 0
-                              maximum: 2147483647
-                              format: int32
+                            cluster: {type: string, maxLength: 253}
+                            clusterUid: {type: string, maxLength: 253}
+                            node: {type: string, maxLength: 253}
+                            numaNode: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                             pinnedCPUs:
                               maxItems: 255
                               type: array
-                              items:
-                                type: integer
-                                minimum: 0
-                                maximum: 2147483647
-                                format: int32
-                            cpuMillis:
-                              type: integer
-                              minimum: 0
-                              maximum: 2147483647
-                              format: int32
-                            memoryMiB:
-                              type: integer
-                              minimum: 0
-                              maximum: 2147483647
-                              format: int32
-                            isDiskOnly:
-                              type: boolean
+                              items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                            cpuMillis: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                            memoryMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                            isDiskOnly: {type: boolean}
                             machine:
                               type: object
                               required: [vcpus, memoryMiB]
                               properties:
-                                vcpus:
-                                  type: integer
-                                  minimum: 1
-                                  maximum: 255
-                                  format: int32
-                                memoryMiB:
-                                  type: integer
-                                  minimum: 64
-                                  maximum: 4194304
-                                  format: int32
+                                vcpus: {type: integer, minimum: 1, maximum: 255, format: int32}
+                                memoryMiB: {type: integer, minimum: 64, maximum: 4194304, format: int32}
                                 networkMode:
                                   type: string
                                   enum: [Bridge, User, Nat, Attached]
@@ -3580,9 +2947,7 @@ spec:
                                 allowedMACs:
                                   maxItems: 16
                                   type: array
-                                  items:
-                                    type: string
-                                    maxLength: 253
+                                  items: {type: string, maxLength: 253}
                                 extraCards:
                                   maxItems: 3
                                   type: array
@@ -3590,44 +2955,26 @@ spec:
                                     type: object
                                     required: [slot, attachment]
                                     properties:
-                                      slot:
-                                        type: integer
-                                        minimum: 1
-                                        maximum: 3
-                                        format: int32
-                                      attachment:
-                                        type: string
-                                        maxLength: 253
-                                      mac:
-                                        type: string
-                                        maxLength: 253
-                                      address:
-                                        type: string
-                                        maxLength: 253
-                                      gateway:
-                                        type: string
-                                        maxLength: 253
+                                      slot: {type: integer, minimum: 1, maximum: 3, format: int32}
+                                      attachment: {type: string, maxLength: 253}
+                                      mac: {type: string, maxLength: 253}
+                                      address: {type: string, maxLength: 253}
+                                      gateway: {type: string, maxLength: 253}
                                       nameservers:
                                         maxItems: 3
                                         type: array
-                                        items:
-                                          type: string
-                                          maxLength: 253
+                                        items: {type: string, maxLength: 253}
                                       allowedMACs:
                                         maxItems: 16
                                         type: array
-                                        items:
-                                          type: string
-                                          maxLength: 253
+                                        items: {type: string, maxLength: 253}
                                 diskBus:
                                   type: string
                                   enum: [Virtio, SATA]
                                 guestOS:
                                   type: string
                                   enum: [Linux, Windows]
-                                cpuModel:
-                                  type: string
-                                  maxLength: 253
+                                cpuModel: {type: string, maxLength: 253}
                                 dataDisks:
                                   maxItems: 8
                                   type: array
@@ -3635,36 +2982,20 @@ spec:
                                     type: object
                                     required: [name, volumeMode]
                                     properties:
-                                      name:
-                                        type: string
-                                        maxLength: 253
-                                      claimName:
-                                        type: string
-                                        maxLength: 253
+                                      name: {type: string, maxLength: 253}
+                                      claimName: {type: string, maxLength: 253}
                                       volumeMode:
                                         type: string
                                         enum: [Filesystem, Block]
-                                      sizeMiB:
-                                        type: integer
-                                        minimum: 0
-                                        maximum: 2147483647
-                                        format: int32
-                                      isShared:
-                                        type: boolean
+                                      sizeMiB: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                                      isShared: {type: boolean}
                                 cdrom:
                                   type: object
                                   properties:
-                                    containerDisk:
-                                      type: string
-                                      maxLength: 512
-                                    pullSecretName:
-                                      type: string
-                                      maxLength: 253
-                                    sha256:
-                                      type: string
-                                      maxLength: 64
-                                    bootFirst:
-                                      type: boolean
+                                    containerDisk: {type: string, maxLength: 512}
+                                    pullSecretName: {type: string, maxLength: 253}
+                                    sha256: {type: string, maxLength: 64}
+                                    bootFirst: {type: boolean}
                                 readinessProbe:
                                   type: object
                                   properties:
@@ -3672,68 +3003,29 @@ spec:
                                       type: object
                                       required: [port]
                                       properties:
-                                        port:
-                                          type: integer
-                                          minimum: 1
-                                          maximum: 65535
-                                          format: int32
+                                        port: {type: integer, minimum: 1, maximum: 65535, format: int32}
                                     httpGet:
                                       type: object
                                       required: [port]
                                       properties:
-                                        port:
-                                          type: integer
-                                          minimum: 1
-                                          maximum: 65535
-                                          format: int32
-                                        path:
-                                          default: /
-                                          type: string
-                                          maxLength: 512
+                                        port: {type: integer, minimum: 1, maximum: 65535, format: int32}
+                                        path: {default: /, type: string, maxLength: 512}
                                         scheme:
                                           default: HTTP
                                           type: string
                                           enum: [HTTP, HTTPS]
-                                    periodSeconds:
-                                      default: 5
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 3600
-                                      format: int32
-                                    timeoutSeconds:
-                                      default: 3
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 60
-                                      format: int32
-                                    failureThreshold:
-                                      default: 3
-                                      type: integer
-                                      minimum: 1
-                                      maximum: 100
-                                      format: int32
-                            diskId:
-                              type: string
-                              maxLength: 253
-                            claimName:
-                              type: string
-                              maxLength: 253
-                            instanceId:
-                              type: string
-                              maxLength: 253
-                            adoptedBy:
-                              type: string
-                              maxLength: 253
-                            owner:
-                              type: string
-                              maxLength: 253
+                                    periodSeconds: {default: 5, type: integer, minimum: 1, maximum: 3600, format: int32}
+                                    timeoutSeconds: {default: 3, type: integer, minimum: 1, maximum: 60, format: int32}
+                                    failureThreshold: {default: 3, type: integer, minimum: 1, maximum: 100, format: int32}
+                            diskId: {type: string, maxLength: 253}
+                            claimName: {type: string, maxLength: 253}
+                            instanceId: {type: string, maxLength: 253}
+                            adoptedBy: {type: string, maxLength: 253}
+                            owner: {type: string, maxLength: 253}
                             state:
                               type: string
                               enum: [Reserved, Bound, Releasing]
-                            placedAt:
-                              type: string
-                              maxLength: 64
-                              format: date-time
+                            placedAt: {type: string, maxLength: 64, format: date-time}
                         replacedAt:
                           type: string
                           maxLength: 64
@@ -3747,9 +3039,7 @@ spec:
                           description: The data disks beside that root disk that are yet to be copied to the current one. No guest boots meanwhile.
                           maxItems: 40
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                         build:
                           description: What that root disk was built from. For its fields, see `status.root.current`.
                           type: object
@@ -3757,45 +3047,23 @@ spec:
                             image:
                               type: object
                               properties:
-                                containerDisk:
-                                  type: string
-                                  maxLength: 512
-                                pullSecretName:
-                                  type: string
-                                  maxLength: 253
-                                url:
-                                  type: string
-                                  maxLength: 2048
-                                sha256:
-                                  type: string
-                                  maxLength: 64
-                                caBundle:
-                                  type: string
-                                  maxLength: 32768
-                                proxy:
-                                  type: string
-                                  maxLength: 512
-                                empty:
-                                  type: boolean
-                            imageId:
-                              type: string
-                              maxLength: 253
+                                containerDisk: {type: string, maxLength: 512}
+                                pullSecretName: {type: string, maxLength: 253}
+                                url: {type: string, maxLength: 2048}
+                                sha256: {type: string, maxLength: 64}
+                                caBundle: {type: string, maxLength: 32768}
+                                proxy: {type: string, maxLength: 512}
+                                empty: {type: boolean}
+                            imageId: {type: string, maxLength: 253}
                             userDataSecretRef:
                               type: object
                               required: [name, key]
                               properties:
-                                name:
-                                  type: string
-                                  maxLength: 253
-                                key:
-                                  type: string
-                                  maxLength: 253
-                            isImporting:
-                              type: boolean
-                            wasReady:
-                              type: boolean
-                            isAborted:
-                              type: boolean
+                                name: {type: string, maxLength: 253}
+                                key: {type: string, maxLength: 253}
+                            isImporting: {type: boolean}
+                            wasReady: {type: boolean}
+                            isAborted: {type: boolean}
                         isOfRebuild:
                           description: True if a rebuild or its abort has replaced it.
                           type: boolean
@@ -3807,29 +3075,16 @@ spec:
                           type: object
                           required: [id, backup, repository, snapshot, takenAt, source, files]
                           properties:
-                            id:
-                              type: string
-                              maxLength: 253
-                            backup:
-                              type: string
-                              maxLength: 253
-                            repository:
-                              type: string
-                              maxLength: 253
-                            snapshot:
-                              type: string
-                              maxLength: 253
-                            takenAt:
-                              type: string
-                              maxLength: 64
-                              format: date-time
+                            id: {type: string, maxLength: 253}
+                            backup: {type: string, maxLength: 253}
+                            repository: {type: string, maxLength: 253}
+                            snapshot: {type: string, maxLength: 253}
+                            takenAt: {type: string, maxLength: 64, format: date-time}
                             source:
                               type: object
                               required: [namespace, name, uuid, hasUserData]
                               properties:
-                                namespace:
-                                  type: string
-                                  maxLength: 253
+                                namespace: {type: string, maxLength: 253}
                                 name:
                                   type: string
                                   maxLength: 253
@@ -3837,11 +3092,8 @@ spec:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                                       message: The name must contain only lower case letters, digits, - and dots.
                                       reason: FieldValueInvalid
-                                uuid:
-                                  type: string
-                                  maxLength: 253
-                                hasUserData:
-                                  type: boolean
+                                uuid: {type: string, maxLength: 253}
+                                hasUserData: {type: boolean}
                             files:
                               maxItems: 10
                               type: array
@@ -3849,40 +3101,23 @@ spec:
                                 type: object
                                 required: [name, virtualBytes]
                                 properties:
-                                  name:
-                                    type: string
-                                    maxLength: 253
-                                  virtualBytes:
-                                    type: integer
-                                    minimum: 0
-                                    format: int64
+                                  name: {type: string, maxLength: 253}
+                                  virtualBytes: {type: integer, minimum: 0, format: int64}
                             lineage:
                               maxItems: 16
                               type: array
                               items:
                                 type: object
                                 properties:
-                                  id:
-                                    type: string
-                                    maxLength: 253
-                                  since:
-                                    type: string
-                                    maxLength: 64
-                                    format: date-time
-                                  until:
-                                    type: string
-                                    maxLength: 64
-                                    format: date-time
-                            userDataFor:
-                              type: string
-                              maxLength: 253
+                                  id: {type: string, maxLength: 253}
+                                  since: {type: string, maxLength: 64, format: date-time}
+                                  until: {type: string, maxLength: 64, format: date-time}
+                            userDataFor: {type: string, maxLength: 253}
                             task:
                               type: object
                               required: [id]
                               properties:
-                                id:
-                                  type: string
-                                  maxLength: 253
+                                id: {type: string, maxLength: 253}
                                 disks:
                                   maxItems: 9
                                   type: array
@@ -3890,35 +3125,18 @@ spec:
                                     type: object
                                     required: [volume]
                                     properties:
-                                      dataDisk:
-                                        type: string
-                                        maxLength: 253
-                                      volume:
-                                        type: string
-                                        maxLength: 253
-                                      isBesideRoot:
-                                        type: boolean
-                                      isKept:
-                                        type: boolean
+                                      dataDisk: {type: string, maxLength: 253}
+                                      volume: {type: string, maxLength: 253}
+                                      isBesideRoot: {type: boolean}
+                                      isKept: {type: boolean}
                             failure:
                               type: object
                               required: [attempts, at, reason, message]
                               properties:
-                                attempts:
-                                  type: integer
-                                  minimum: 0
-                                  maximum: 2147483647
-                                  format: int32
-                                at:
-                                  type: string
-                                  maxLength: 64
-                                  format: date-time
-                                reason:
-                                  type: string
-                                  maxLength: 253
-                                message:
-                                  type: string
-                                  maxLength: 4096
+                                attempts: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
+                                at: {type: string, maxLength: 64, format: date-time}
+                                reason: {type: string, maxLength: 253}
+                                message: {type: string, maxLength: 4096}
                             disks:
                               maxItems: 9
                               type: array
@@ -3926,35 +3144,19 @@ spec:
                                 type: object
                                 required: [volume]
                                 properties:
-                                  dataDisk:
-                                    type: string
-                                    maxLength: 253
-                                  volume:
-                                    type: string
-                                    maxLength: 253
-                                  isBesideRoot:
-                                    type: boolean
-                                  isKept:
-                                    type: boolean
-                            completedAt:
-                              type: string
-                              maxLength: 64
-                              format: date-time
+                                  dataDisk: {type: string, maxLength: 253}
+                                  volume: {type: string, maxLength: 253}
+                                  isBesideRoot: {type: boolean}
+                                  isKept: {type: boolean}
+                            completedAt: {type: string, maxLength: 64, format: date-time}
                         rootCopy:
                           description: The restore that created this root disk, if its backup was in a claim. For its fields, see `status.recovery.rootCopy`.
                           type: object
                           required: [id, backup, at]
                           properties:
-                            id:
-                              type: string
-                              maxLength: 253
-                            backup:
-                              type: string
-                              maxLength: 253
-                            at:
-                              type: string
-                              maxLength: 64
-                              format: date-time
+                            id: {type: string, maxLength: 253}
+                            backup: {type: string, maxLength: 253}
+                            at: {type: string, maxLength: 64, format: date-time}
                         rootSizeGiB:
                           description: Size of that root disk, rounded up.
                           type: integer
@@ -4019,9 +3221,7 @@ spec:
                   description: Nodes, as `cluster/node`, on which the pod could not be scheduled, or `cluster/*` if the cluster refused it. Placement tries them last.
                   maxItems: 16
                   type: array
-                  items:
-                    type: string
-                    maxLength: 507
+                  items: {type: string, maxLength: 507}
                 stepError:
                   description: Why the next step cannot complete.
                   type: object

@@ -63,9 +63,7 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           description: Message of the Ready condition.
           priority: 1
-        - name: Age
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - name: FREE
           type: integer
           jsonPath: .status.fleet.free
@@ -88,12 +86,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the GameDeployment.
               type: object
@@ -270,9 +265,7 @@ spec:
                           description: Annotations of the pods.
                           type: object
                           maxProperties: 4096
-                          additionalProperties:
-                            type: string
-                            maxLength: 262144
+                          additionalProperties: {type: string, maxLength: 262144}
                       x-kubernetes-preserve-unknown-fields: true
                     spec:
                       type: object
@@ -435,9 +428,7 @@ spec:
                             maxItems: 1000
                             type: array
                             x-kubernetes-list-type: set
-                            items:
-                              type: string
-                              maxLength: 256
+                            items: {type: string, maxLength: 256}
                 hostPorts:
                   description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change does not affect pods that are already scheduled. Cannot be used with `hostNetwork`.
                   maxItems: 16
@@ -530,9 +521,7 @@ spec:
                           description: Annotations of the Services, such as those that select or share a load balancer.
                           type: object
                           maxProperties: 64
-                          additionalProperties:
-                            type: string
-                            maxLength: 16384
+                          additionalProperties: {type: string, maxLength: 16384}
                     spec:
                       type: object
                       required: [type, ports]
@@ -617,9 +606,7 @@ spec:
                           description: As in a Service.
                           maxItems: 256
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                     portRange:
                       description: Lets the Services share one load balancer. Each `port` is replaced by a number from this range that no other server of the namespace has. Equal ports get the same number. A Service keeps its numbers if the range changes.
                       type: object
@@ -794,10 +781,7 @@ spec:
                       minItems: 1
                       maxItems: 16
                       type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 63
+                      items: {type: string, minLength: 1, maxLength: 63}
                     maxWaitSeconds:
                       description: The longest that an update, a scale-in or a drain waits for the players of one server. Then your hook runs again, and the game is stopped even if that fails. It does not end a matchmaker's claim. By default there is no limit.
                       type: integer
@@ -814,11 +798,7 @@ spec:
                           maxItems: 16
                           type: array
                           description: When to warn, in seconds before the limit, such as `[600, 60, 10]`.
-                          items:
-                            type: integer
-                            minimum: 1
-                            maximum: 2147483647
-                            format: int32
+                          items: {type: integer, minimum: 1, maximum: 2147483647, format: int32}
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
@@ -913,9 +893,7 @@ spec:
                       description: Names of pods to delete, subject to the pre-delete hook and `maxUnavailable`. They are replaced unless `replicas` is also lowered. Unknown names are ignored, and the controller never modifies the list.
                       maxItems: 10000
                       type: array
-                      items:
-                        type: string
-                        maxLength: 253
+                      items: {type: string, maxLength: 253}
                 updateStrategy:
                   description: Controls how a template change is rolled out.
                   type: object
@@ -1087,11 +1065,7 @@ spec:
                                 minItems: 1
                                 maxItems: 256
                                 type: array
-                                items:
-                                  type: integer
-                                  minimum: 0
-                                  maximum: 2147483647
-                                  format: int32
+                                items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                         backgroundHook:
                           description: Hook that runs in parallel with the steps until the rollout ends. A polling metric needs a `failureLimit`. The first revision and a rollout that skips its steps run no background hook.
                           type: object
@@ -1424,9 +1398,7 @@ spec:
                   description: The images of the containers of all active pods, whatever their revision, without injected ones. At most 32 are listed.
                   maxItems: 32
                   type: array
-                  items:
-                    type: string
-                    maxLength: 1024
+                  items: {type: string, maxLength: 1024}
                 moving:
                   description: True while the controller is creating, updating or deleting pods.
                   type: boolean
@@ -1468,9 +1440,7 @@ spec:
                   description: The revisions that were stable before `currentRevision`, the latest first, without those that were rolled back. A return to the first is a rollback, and runs no steps.
                   maxItems: 100
                   type: array
-                  items:
-                    type: string
-                    maxLength: 253
+                  items: {type: string, maxLength: 253}
                 isRevert:
                   description: "`updateRevision` is a rollback that keeps later edits of unlisted ConfigMaps."
                   type: boolean
@@ -1542,9 +1512,7 @@ spec:
                         maxItems: 8
                         type: array
                         description: Types of the conditions that report this cause. Empty if all report more urgent ones.
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       summary:
                         type: string
                         maxLength: 4096
@@ -1553,9 +1521,7 @@ spec:
                         description: The commands that are suggested to end this wait.
                         maxItems: 16
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       since:
                         description: Time at which the wait began, if pods are blocked.
                         type: string
@@ -1576,9 +1542,7 @@ spec:
                         description: The commands that end a wait for players and cut them off, in order.
                         maxItems: 4
                         type: array
-                        items:
-                          type: string
-                          maxLength: 4096
+                        items: {type: string, maxLength: 4096}
                       abortedReplicas:
                         description: "With `RolloutAborted`: how many pods still run the aborted revision."
                         type: integer
@@ -1594,9 +1558,7 @@ spec:
                       maxItems: 16
                       type: array
                       description: The commands to offer. The workflow still rejects one that has nothing to do.
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     revision:
                       description: The open rollout's revision or the Release's version, for a Command's `spec.revision`.
                       type: string
@@ -1834,9 +1796,7 @@ spec:
                   description: The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does not resume a rollout again.
                   maxItems: 20
                   type: array
-                  items:
-                    type: string
-                    maxLength: 512
+                  items: {type: string, maxLength: 512}
                 sequences:
                   description: Sequence numbers of the workflows' latest decisions. A workflow that is behind them, as after a restore of Temporal's database, is rebuilt from this status.
                   type: object

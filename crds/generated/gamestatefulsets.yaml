@@ -68,9 +68,7 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           description: Message of the Ready condition.
           priority: 1
-        - name: Age
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
         scale:
@@ -83,12 +81,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the GameStatefulSet.
               type: object
@@ -217,9 +212,7 @@ spec:
                           description: Annotations of the pods.
                           type: object
                           maxProperties: 4096
-                          additionalProperties:
-                            type: string
-                            maxLength: 262144
+                          additionalProperties: {type: string, maxLength: 262144}
                       x-kubernetes-preserve-unknown-fields: true
                     spec:
                       type: object
@@ -343,9 +336,7 @@ spec:
                           description: Annotations of the Services, such as those that select or share a load balancer.
                           type: object
                           maxProperties: 64
-                          additionalProperties:
-                            type: string
-                            maxLength: 16384
+                          additionalProperties: {type: string, maxLength: 16384}
                     spec:
                       type: object
                       required: [type, ports]
@@ -430,9 +421,7 @@ spec:
                           description: As in a Service.
                           maxItems: 256
                           type: array
-                          items:
-                            type: string
-                            maxLength: 253
+                          items: {type: string, maxLength: 253}
                     portRange:
                       description: Lets the Services share one load balancer. Each `port` is replaced by a number from this range that no other server of the namespace has. Equal ports get the same number. A Service keeps its numbers if the range changes.
                       type: object
@@ -607,10 +596,7 @@ spec:
                       minItems: 1
                       maxItems: 16
                       type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 63
+                      items: {type: string, minLength: 1, maxLength: 63}
                     maxWaitSeconds:
                       description: The longest that an update, a scale-in or a drain waits for the players of one server. Then your hook runs again, and the game is stopped even if that fails. It does not end a matchmaker's claim. By default there is no limit.
                       type: integer
@@ -627,11 +613,7 @@ spec:
                           maxItems: 16
                           type: array
                           description: When to warn, in seconds before the limit, such as `[600, 60, 10]`.
-                          items:
-                            type: integer
-                            minimum: 1
-                            maximum: 2147483647
-                            format: int32
+                          items: {type: integer, minimum: 1, maximum: 2147483647, format: int32}
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
@@ -832,11 +814,7 @@ spec:
                       description: Ordinals that keep their revision, also when their pod is replaced. Rollouts, aborts and rollbacks complete without them. A scale-in waits at them, unless it is to 0. An ordinal that leaves the list is updated by a rollout.
                       maxItems: 256
                       type: array
-                      items:
-                        type: integer
-                        minimum: 0
-                        maximum: 2147483647
-                        format: int32
+                      items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                     paused:
                       description: If true, no further pods are updated. Scaling and pod replacement continue. Defaults to false.
                       type: boolean
@@ -964,11 +942,7 @@ spec:
                                 minItems: 1
                                 maxItems: 256
                                 type: array
-                                items:
-                                  type: integer
-                                  minimum: 0
-                                  maximum: 2147483647
-                                  format: int32
+                                items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
                         backgroundHook:
                           description: Hook that runs in parallel with the steps until the rollout ends. A polling metric needs a `failureLimit`. The first revision and a rollout that skips its steps run no background hook.
                           type: object
@@ -1212,11 +1186,7 @@ spec:
                   description: Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.
                   maxItems: 10000
                   type: array
-                  items:
-                    type: integer
-                    minimum: 0
-                    maximum: 2147483647
-                    format: int32
+                  items: {type: integer, minimum: 0, maximum: 2147483647, format: int32}
             status:
               description: Most recently observed state. Written by the controller.
               default:
@@ -1304,9 +1274,7 @@ spec:
                   description: The images of the containers of all active pods, whatever their revision, without injected ones. At most 32 are listed.
                   maxItems: 32
                   type: array
-                  items:
-                    type: string
-                    maxLength: 1024
+                  items: {type: string, maxLength: 1024}
                 moving:
                   description: True while the controller is creating, updating or deleting pods.
                   type: boolean
@@ -1348,9 +1316,7 @@ spec:
                   description: The revisions that were stable before `currentRevision`, the latest first, without those that were rolled back. A return to the first is a rollback, and runs no steps.
                   maxItems: 100
                   type: array
-                  items:
-                    type: string
-                    maxLength: 253
+                  items: {type: string, maxLength: 253}
                 isRevert:
                   description: "`updateRevision` is a rollback that keeps later edits of unlisted ConfigMaps."
                   type: boolean
@@ -1422,9 +1388,7 @@ spec:
                         maxItems: 8
                         type: array
                         description: Types of the conditions that report this cause. Empty if all report more urgent ones.
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       summary:
                         type: string
                         maxLength: 4096
@@ -1433,9 +1397,7 @@ spec:
                         description: The commands that are suggested to end this wait.
                         maxItems: 16
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       since:
                         description: Time at which the wait began, if pods are blocked.
                         type: string
@@ -1456,9 +1418,7 @@ spec:
                         description: The commands that end a wait for players and cut them off, in order.
                         maxItems: 4
                         type: array
-                        items:
-                          type: string
-                          maxLength: 4096
+                        items: {type: string, maxLength: 4096}
                       abortedReplicas:
                         description: "With `RolloutAborted`: how many pods still run the aborted revision."
                         type: integer
@@ -1474,9 +1434,7 @@ spec:
                       maxItems: 16
                       type: array
                       description: The commands to offer. The workflow still rejects one that has nothing to do.
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     revision:
                       description: The open rollout's revision or the Release's version, for a Command's `spec.revision`.
                       type: string
@@ -1714,9 +1672,7 @@ spec:
                   description: The last 20 processed values of the `holdfast.dev/resume` annotation, oldest first. A listed value does not resume a rollout again.
                   maxItems: 20
                   type: array
-                  items:
-                    type: string
-                    maxLength: 512
+                  items: {type: string, maxLength: 512}
                 sequences:
                   description: Sequence numbers of the workflows' latest decisions. A workflow that is behind them, as after a restore of Temporal's database, is rebuilt from this status.
                   type: object

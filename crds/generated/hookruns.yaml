@@ -36,9 +36,7 @@ spec:
           type: string
           jsonPath: .status.nextMeasurementAt
           description: Time of the next measurement.
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
       schema:
@@ -47,12 +45,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the HookRun.
               type: object
@@ -354,16 +349,12 @@ spec:
                                     description: Scopes to request.
                                     maxItems: 32
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 256
+                                    items: {type: string, maxLength: 256}
                                   parameters:
                                     description: Further parameters of the token request, such as `audience` or `resource`.
                                     type: object
                                     maxProperties: 16
-                                    additionalProperties:
-                                      type: string
-                                      maxLength: 2048
+                                    additionalProperties: {type: string, maxLength: 2048}
                                   clientAuthentication:
                                     description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
                                     type: string
@@ -585,16 +576,12 @@ spec:
                                     description: Scopes to request.
                                     maxItems: 32
                                     type: array
-                                    items:
-                                      type: string
-                                      maxLength: 256
+                                    items: {type: string, maxLength: 256}
                                   parameters:
                                     description: Further parameters of the token request, such as `audience` or `resource`.
                                     type: object
                                     maxProperties: 16
-                                    additionalProperties:
-                                      type: string
-                                      maxLength: 2048
+                                    additionalProperties: {type: string, maxLength: 2048}
                                   clientAuthentication:
                                     description: Whether the ID and the secret go in the form (`Post`, the default) or in a header (`Basic`).
                                     type: string
@@ -742,9 +729,7 @@ spec:
                                     description: Annotations of the Job.
                                     type: object
                                     maxProperties: 64
-                                    additionalProperties:
-                                      type: string
-                                      maxLength: 65536
+                                    additionalProperties: {type: string, maxLength: 65536}
                               spec:
                                 type: object
                                 required: [template]
@@ -778,9 +763,7 @@ spec:
                                             description: Annotations of the pods.
                                             type: object
                                             maxProperties: 4096
-                                            additionalProperties:
-                                              type: string
-                                              maxLength: 262144
+                                            additionalProperties: {type: string, maxLength: 262144}
                                         x-kubernetes-preserve-unknown-fields: true
                                       spec:
                                         type: object
@@ -825,9 +808,7 @@ spec:
                                 description: The program and its arguments, run without a shell. Each item may contain `{{ args.NAME }}` and stays one argument. If unset, the run ends with phase Error.
                                 maxItems: 256
                                 type: array
-                                items:
-                                  type: string
-                                  maxLength: 65536
+                                items: {type: string, maxLength: 65536}
                               timeoutSeconds:
                                 description: How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.
                                 type: integer

@@ -34,9 +34,7 @@ spec:
           type: integer
           jsonPath: .status.succeeded
           description: Nodes that have the images.
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
       subresources:
         status: {}
       schema:
@@ -45,12 +43,9 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
-            metadata:
-              type: object
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
             spec:
               description: Specification of the ImageLoader.
               type: object
@@ -61,10 +56,7 @@ spec:
                   maxItems: 64
                   type: array
                   description: The images to pull on each node, at most 64.
-                  items:
-                    type: string
-                    maxLength: 1024
-                    pattern: ^\S+$
+                  items: {type: string, maxLength: 1024, pattern: ^\S+$}
                 imagePullSecrets:
                   description: Registry credentials. Defaults to those of the ServiceAccount.
                   maxItems: 64
@@ -150,10 +142,7 @@ spec:
                       description: Names of nodes.
                       maxItems: 20000
                       type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
+                      items: {type: string, minLength: 1, maxLength: 253}
                     matchLabels:
                       description: Labels that a node must have, with exactly these values.
                       type: object
@@ -268,18 +257,12 @@ spec:
                   description: The nodes that have pulled all images.
                   maxItems: 20000
                   type: array
-                  items:
-                    type: string
-                    minLength: 1
-                    maxLength: 253
+                  items: {type: string, minLength: 1, maxLength: 253}
                 failedNodes:
                   description: The nodes on which every attempt failed.
                   maxItems: 20000
                   type: array
-                  items:
-                    type: string
-                    minLength: 1
-                    maxLength: 253
+                  items: {type: string, minLength: 1, maxLength: 253}
                 activePulls:
                   description: The nodes that are pulling.
                   maxItems: 100

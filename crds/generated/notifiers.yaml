@@ -18,25 +18,12 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: FORMAT
-          type: string
-          jsonPath: .spec.format
-        - name: READY
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].status
-        - name: REASON
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        - name: LAST_ATTEMPT
-          type: string
-          jsonPath: .status.lastAttempt.result
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].message
-          priority: 1
+        - {name: FORMAT, type: string, jsonPath: .spec.format}
+        - {name: READY, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
+        - {name: REASON, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: LAST_ATTEMPT, type: string, jsonPath: .status.lastAttempt.result}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].message', priority: 1}
       subresources:
         status: {}
       schema:
@@ -45,16 +32,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the Notifier.
               type: object
@@ -95,10 +78,7 @@ spec:
                       description: Labels that an object must have, with exactly these values.
                       type: object
                       maxProperties: 64
-                      additionalProperties:
-                        default: ""
-                        type: string
-                        maxLength: 63
+                      additionalProperties: {default: "", type: string, maxLength: 63}
                     matchExpressions:
                       description: Label requirements that an object must all meet, in addition to `matchLabels`.
                       maxItems: 64
@@ -125,9 +105,7 @@ spec:
                             description: Label values, for `In` and `NotIn`.
                             maxItems: 256
                             type: array
-                            items:
-                              type: string
-                              maxLength: 63
+                            items: {type: string, maxLength: 63}
             status:
               description: Most recently observed state. Written by the controller.
               default:

@@ -18,28 +18,13 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: PROTECTED
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Protected")].status
-        - name: PODS
-          type: integer
-          jsonPath: .status.pods
-        - name: PLAYERS
-          type: integer
-          jsonPath: .status.players
-        - name: WAITING
-          type: string
-          jsonPath: .status.waiting
-        - name: ATTENTION
-          type: string
-          jsonPath: .status.conditions[?(@.type=="NeedsAttention")].reason
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.conditions[?(@.type=="NeedsAttention")].message
-          priority: 1
+        - {name: PROTECTED, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status'}
+        - {name: PODS, type: integer, jsonPath: .status.pods}
+        - {name: PLAYERS, type: integer, jsonPath: .status.players}
+        - {name: WAITING, type: string, jsonPath: .status.waiting}
+        - {name: ATTENTION, type: string, jsonPath: '.status.conditions[?(@.type=="NeedsAttention")].reason'}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: '.status.conditions[?(@.type=="NeedsAttention")].message', priority: 1}
       subresources:
         status: {}
       schema:
@@ -48,16 +33,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the PlayerGuard.
               type: object
@@ -270,10 +251,7 @@ spec:
                       minItems: 1
                       maxItems: 16
                       type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 63
+                      items: {type: string, minLength: 1, maxLength: 63}
                     maxWaitSeconds:
                       description: The longest that an update, a scale-in or a drain waits for the players of one server. Then your hook runs again, and the game is stopped even if that fails. By default there is no limit.
                       type: integer
@@ -290,11 +268,7 @@ spec:
                           maxItems: 16
                           type: array
                           description: When to warn, in seconds before the limit, such as `[600, 60, 10]`.
-                          items:
-                            type: integer
-                            minimum: 1
-                            maximum: 2147483647
-                            format: int32
+                          items: {type: integer, minimum: 1, maximum: 2147483647, format: int32}
                         hook:
                           description: Runs at each of those times, with the pod's built-in arguments, `SecondsLeft` and `TimeLeft`. No stop waits for it.
                           type: object
@@ -394,10 +368,7 @@ spec:
                             description: Labels that an object must have, with exactly these values.
                             type: object
                             maxProperties: 64
-                            additionalProperties:
-                              default: ""
-                              type: string
-                              maxLength: 63
+                            additionalProperties: {default: "", type: string, maxLength: 63}
                           matchExpressions:
                             description: Label requirements that an object must all meet, in addition to `matchLabels`.
                             maxItems: 64
@@ -424,9 +395,7 @@ spec:
                                   description: Label values, for `In` and `NotIn`.
                                   maxItems: 256
                                   type: array
-                                  items:
-                                    type: string
-                                    maxLength: 63
+                                  items: {type: string, maxLength: 63}
             status:
               description: Most recently observed state. Written by the controller.
               default:

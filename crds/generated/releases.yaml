@@ -18,25 +18,12 @@ spec:
       served: true
       storage: true
       additionalPrinterColumns:
-        - name: VERSION
-          type: string
-          jsonPath: .status.version
-        - name: PHASE
-          type: string
-          jsonPath: .status.phase
-        - name: STAGE
-          type: string
-          jsonPath: .status.currentStage
-        - name: REASON
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].reason
-        - name: AGE
-          type: date
-          jsonPath: .metadata.creationTimestamp
-        - name: MESSAGE
-          type: string
-          jsonPath: .status.conditions[?(@.type=="Ready")].message
-          priority: 1
+        - {name: VERSION, type: string, jsonPath: .status.version}
+        - {name: PHASE, type: string, jsonPath: .status.phase}
+        - {name: STAGE, type: string, jsonPath: .status.currentStage}
+        - {name: REASON, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: AGE, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: MESSAGE, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].message', priority: 1}
       subresources:
         status: {}
       schema:
@@ -45,16 +32,12 @@ spec:
           type: object
           required: [spec]
           properties:
-            apiVersion:
-              type: string
-            kind:
-              type: string
+            apiVersion: {type: string}
+            kind: {type: string}
             metadata:
               type: object
               properties:
-                name:
-                  type: string
-                  maxLength: 63
+                name: {type: string, maxLength: 63}
             spec:
               description: Specification of the Release.
               type: object
@@ -105,10 +88,7 @@ spec:
                         minItems: 1
                         maxItems: 4
                         type: array
-                        items:
-                          type: string
-                          maxLength: 259
-                          pattern: ^([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?$
+                        items: {type: string, maxLength: 259, pattern: "^([A-Za-z0-9_.-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$"}
                       namespace:
                         description: The namespace of the members there. Defaults to the Release's.
                         type: string
@@ -141,10 +121,7 @@ spec:
                         minItems: 1
                         maxItems: 33
                         type: array
-                        items:
-                          type: string
-                          minLength: 1
-                          maxLength: 63
+                        items: {type: string, minLength: 1, maxLength: 63}
                       selector:
                         description: Selects members by their labels. Defaults to all members in the stage's clusters that belong to no earlier stage.
                         nullable: true
@@ -155,10 +132,7 @@ spec:
                             nullable: true
                             type: object
                             maxProperties: 64
-                            additionalProperties:
-                              nullable: true
-                              type: string
-                              maxLength: 63
+                            additionalProperties: {nullable: true, type: string, maxLength: 63}
                           matchExpressions:
                             description: Label requirements that a member must all meet, in addition to `matchLabels`.
                             nullable: true
@@ -186,9 +160,7 @@ spec:
                                   description: Label values, for `In` and `NotIn`.
                                   maxItems: 256
                                   type: array
-                                  items:
-                                    type: string
-                                    maxLength: 63
+                                  items: {type: string, maxLength: 63}
                       maxConcurrent:
                         description: Number or percentage (rounded up) of the stage's members that update at once. Defaults to 1.
                         minimum: 1
@@ -373,9 +345,7 @@ spec:
                         maxItems: 8
                         type: array
                         description: Types of the conditions that report this cause. Empty if all report more urgent ones.
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       summary:
                         type: string
                         maxLength: 4096
@@ -384,9 +354,7 @@ spec:
                         description: The commands that are suggested to end this wait.
                         maxItems: 16
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       since:
                         description: Time at which the wait began, if pods are blocked.
                         type: string
@@ -405,9 +373,7 @@ spec:
                       maxItems: 16
                       type: array
                       description: The commands to offer. The workflow still rejects one that has nothing to do.
-                      items:
-                        type: string
-                        maxLength: 64
+                      items: {type: string, maxLength: 64}
                     revision:
                       description: The open rollout's revision or the Release's version, for a Command's `spec.revision`.
                       type: string
@@ -552,16 +518,12 @@ spec:
                         description: Hashes of the images that the stage's members have had since a version last completed.
                         maxItems: 4000
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       untestedImages:
                         description: The entries of `images` that no pod ran during the stage's hook and pause.
                         maxItems: 4000
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                       untested:
                         description: True if `skip` has let the stage go on, although no available pod of it is known to run the version.
                         type: boolean
@@ -627,9 +589,7 @@ spec:
                         description: Other revisions that the member has had since `released`.
                         maxItems: 4
                         type: array
-                        items:
-                          type: string
-                          maxLength: 64
+                        items: {type: string, maxLength: 64}
                 unavailableClusters:
                   description: Clusters whose members cannot be read. Each blocks the stages that name it.
                   maxItems: 33
@@ -670,9 +630,7 @@ spec:
                         maxItems: 2
                         type: array
                         description: Its server and proxy.
-                        items:
-                          type: string
-                          maxLength: 259
+                        items: {type: string, maxLength: 259}
                 leftOut:
                   description: Workloads and clusters that appear to belong to this Release, but that it does not control or that keep servers of another version.
                   maxItems: 50
@@ -801,9 +759,7 @@ spec:
                   description: The members, clusters and waits that `skip` has bypassed in this version.
                   maxItems: 2000
                   type: array
-                  items:
-                    type: string
-                    maxLength: 340
+                  items: {type: string, maxLength: 340}
                 freeze:
                   description: Set by `pause` until `resume`. A new version does not clear it.
                   type: object
