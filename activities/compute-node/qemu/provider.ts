@@ -14,6 +14,7 @@ import {
 } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
 import { listBypassedTaints } from '../../../core/compute-node/pod/evicting-taints.ts';
+import { drainSecondsOf } from '../../../core/compute-node/pod/probes.ts';
 import { renderVmPod, userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
   imagePatch,
@@ -47,7 +48,8 @@ function podGraceSeconds(vm: PlacedVm, pod: Pod): number {
   if (cutsPower(vm, pod)) return 1;
   const { restart } = vm.status.power;
   const isRestart = !isTerminating(vm) && restart?.result === 'Pending';
-  return (isRestart ? restart.gracePeriodSeconds : vm.spec.terminationGracePeriodSeconds) + AGENT_SHUTDOWN_SECONDS;
+  const guestSeconds = isRestart ? restart.gracePeriodSeconds : vm.spec.terminationGracePeriodSeconds;
+  return drainSecondsOf(vm.status.placement.machine) + guestSeconds + AGENT_SHUTDOWN_SECONDS;
 }
 
 export class QemuProvider implements VmProvider {

@@ -1,5 +1,6 @@
 # PID 1 of the vm container. It starts qemu for the agent and outlives it, so a stopped VM keeps its pod. It makes no
-# decisions. qemu/launcher.ts is its client and describes the files. Usage: launcher.sh RUN_DIRECTORY
+# decisions. qemu/launcher.ts is its client and describes the files.
+# Usage: launcher.sh RUN_DIRECTORY [DRAIN_SECONDS]
 set -u
 umask 077
 cd "$1" || exit 1
@@ -7,6 +8,7 @@ cd "$1" || exit 1
 ulimit -c 0
 
 CONSOLE_LOG_BYTES=262144
+DRAIN_SECONDS=${2:-0}
 OVMF=/usr/share/OVMF
 
 # Keeps two log files. qemu writes single bytes, and dd passes them on without buffering.
@@ -97,11 +99,12 @@ handle() {
   fi
 }
 
-# A guest that is still booting misses the power button, so it is pressed every two seconds until the kubelet's SIGKILL.
+# The guest first serves the clients that Services still send to a deleted pod. One that is still booting misses the power
+# button, so that is pressed every two seconds until the kubelet's SIGKILL.
 shut_down() {
-  polls=0
+  polls=$((-10 * DRAIN_SECONDS))
   while is_running; do
-    if [ $((polls % 20)) -eq 0 ]; then echo '{"execute":"system_powerdown"}' 1<>monitor; fi
+    if [ $polls -ge 0 ] && [ $((polls % 20)) -eq 0 ]; then echo '{"execute":"system_powerdown"}' 1<>monitor; fi
     polls=$((polls + 1))
     sleep 0.1
   done

@@ -14,7 +14,7 @@ import {
 import { hasAnyTap, NETWORK_INIT_CAPABILITIES } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { AGENT_IMAGE_VARIABLE, cdromDirectoryName } from './layout.ts';
-import { qemuProbe } from './probes.ts';
+import { drainSecondsOf, qemuProbe } from './probes.ts';
 import { agentResources, qemuResources, type ResourceInput } from './resources.ts';
 import { dataDiskDevices, dataDiskMounts, MOUNTS } from './volumes.ts';
 
@@ -109,11 +109,12 @@ function agentContainer({ runtime, resources, definition }: ContainerInput): Con
 
 export function vmContainer({ runtime, resources, definition }: ContainerInput): Container {
   const needsDevices = hasAnyTap(definition.network) || runtime.accelerator === 'kvm';
+  const drainSeconds = drainSecondsOf(definition);
   return {
     ...CONTAINER_DEFAULTS,
     name: VM_CONTAINER,
     image: runtime.vmImage,
-    args: [MOUNTS.run.mountPath],
+    args: [MOUNTS.run.mountPath, ...(drainSeconds > 0 ? [String(drainSeconds)] : [])],
     ports: definition.network.ports?.map(({ port, protocol }) => ({ containerPort: port, protocol })),
     resources: qemuResources(resources, definition.vcpus, needsDevices),
     readinessProbe: qemuProbe(definition),

@@ -27,6 +27,13 @@ const TAP_FAILURE_THRESHOLD = 10;
 export const probeOfAgent = ({ network, readinessProbe }: ProbedVm): AgentProbe | undefined =>
   !usesTap(network) || (readinessProbe?.periodSeconds ?? 0) > MAX_KUBELET_PERIOD_SECONDS ? readinessProbe : undefined;
 
+/** For the controller of EndpointSlices, and two syncs of kube-proxy. */
+const DRAIN_SECONDS = 3;
+
+/** How long the guest of a deleted pod runs on before its shutdown. A readiness probe says that it has clients. */
+export const drainSecondsOf = ({ readinessProbe }: Pick<ProbedVm, 'readinessProbe'> = {}): number =>
+  readinessProbe === undefined ? 0 : DRAIN_SECONDS;
+
 /** A probe on the agent's container would start as failed after each agent restart. One on qemu's keeps its result. */
 export function qemuProbe(vm: ProbedVm): GuestProbe {
   if (vm.readinessProbe === undefined || !usesTap(vm.network)) return READYZ_PROBE;

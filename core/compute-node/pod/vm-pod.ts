@@ -27,6 +27,7 @@ import { OUTAGE_TAINTS } from './evicting-taints.ts';
 import { VM_USER } from './layout.ts';
 import { meshMetadata } from './mesh.ts';
 import { affinityTo } from './node-affinity.ts';
+import { drainSecondsOf } from './probes.ts';
 import { commonVolumes, dataDiskVolumes, rootVolumes, TUN_VOLUME } from './volumes.ts';
 
 interface VmPodInput {
@@ -79,7 +80,7 @@ export function renderVmPod({
       priorityClassName: VM_PRIORITY_CLASS,
       restartPolicy: 'Always',
       // With 0, the API server would remove a deleted pod before the kubelet has confirmed that qemu is gone.
-      terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds),
+      terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds + drainSecondsOf(definition)),
       serviceAccountName: AGENT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
