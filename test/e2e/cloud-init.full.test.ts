@@ -1,24 +1,15 @@
 /** A Debian guest with GPT, GRUB and its own cloud-init and dhclient, as a ComputeNode on a real node. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { publishImage } from '../../tools/devstack/images/build.ts';
-import { onPath } from '../../tools/devstack/prerequisites.ts';
-import { run } from '../../tools/devstack/run.ts';
 import { GuestVm } from '../../tools/devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../tools/devstack/vm/operator.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
-import { DEBIAN_GUEST_PREREQUISITES, debianGuestImage } from './cloud-init/debian-guest.ts';
+import { DEBIAN_GUEST_PREREQUISITES } from './cloud-init/debian-guest.ts';
+import { debianSpec, expectCloudInitToSucceed, publishDebian, runOverSsh } from './cloud-init/login.ts';
 import { findDisk } from './vm/disk-scenarios.ts';
 import { useVmFixture } from './vm/fixture.ts';
 
-const PREREQUISITES = [
-  ...VM_PREREQUISITES,
-  ...DEBIAN_GUEST_PREREQUISITES,
-  onPath('ssh', 'the Debian guest', 'Debian package openssh-client'),
-];
-const IMAGE = 'devstack/debian:1';
+const PREREQUISITES = [...VM_PREREQUISITES, ...DEBIAN_GUEST_PREREQUISITES];
 const USER_DATA = '#cloud-config\nruncmd:\n  - echo ran >>/var/user-data-runs\n';
 /** An efivarfs file: the attributes of a non-volatile variable, then its value. */
 const VARIABLE = '/sys/firmware/efi/efivars/Test-6f1d2c4e-8a3b-4c5d-9e7f-0a1b2c3d4e5f';
@@ -27,43 +18,26 @@ const READ_VARIABLE = `cat ${VARIABLE} | tail --bytes=4`;
 
 describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
   const fixture = useVmFixture();
-  const inStack = (path: string) => join(fixture.stack.dir, path);
 
   beforeAll(async () => {
-    await publishImage(debianGuestImage, `${fixture.stack.env.DEVSTACK_REGISTRY}/${IMAGE}`);
-    await run('ssh-keygen', ['-t', 'ed25519', '-N', '', '-f', inStack('ssh-key')]);
+    await publishDebian(fixture.stack);
     await fixture.kubectl('create', 'secret', 'generic', 'debian', `--from-literal=userdata=${USER_DATA}`);
   });
 
-  /** Fails if the VM's host key has changed, which it would if cloud-init saw a new instance. */
   async function ssh(vm: GuestVm, command: string): Promise<string> {
     const { address, phase, message } = await vm.status();
     if (address === undefined) throw new Error(`no address in phase ${phase}: ${message}`);
-    const options = [
-      ...['BatchMode=yes', 'ConnectTimeout=120', 'IdentityAgent=none', 'StrictHostKeyChecking=accept-new'],
-      ...[`UserKnownHostsFile=${inStack('known-hosts')}`, `HostKeyAlias=${vm.name}`],
-    ].flatMap((option) => ['-o', option]);
-    const args = ['ssh', '-F', 'none', '-i', inStack('ssh-key'), ...options, `debian@${address}`, command];
-    return (await run(inStack('bin/in-cluster'), args)).trim();
-  }
-
-  async function expectCloudInitToSucceed(vm: GuestVm): Promise<void> {
-    // The guest does the polling, because each SSH login would take seconds of CPU time away from its boot.
-    const readResult = () => ssh(vm, 'until cat /run/cloud-init/result.json; do sleep 2; done');
-    const result = await eventually('cloud-init has finished', readResult);
-    expect(JSON.parse(result).v1).toMatchObject({ datasource: expect.stringContaining('ConfigDrive'), errors: [] });
+    return runOverSsh(fixture.stack, vm.name, address, command);
   }
 
   async function bootDebian(name: string, spec: object = {}): Promise<GuestVm> {
     const vm = await GuestVm.create(fixture.stack, name, {
-      image: { containerDisk: IMAGE },
-      resources: { vcpus: 1, memoryMiB: 384 },
-      sshKeys: [readFileSync(inStack('ssh-key.pub'), 'utf8')],
+      ...debianSpec(fixture.stack),
       userDataSecretRef: { name: 'debian' },
       ...spec,
     });
     await vm.waitForPhase('Running');
-    await expectCloudInitToSucceed(vm);
+    await expectCloudInitToSucceed((command) => ssh(vm, command));
     return vm;
   }
 
@@ -99,7 +73,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
       const after = await eventually('the VM runs at another address', () => vm.status(), {
         until: ({ phase, address }) => phase === 'Running' && address !== before.address,
       });
-      await expectCloudInitToSucceed(vm);
+      await expectCloudInitToSucceed((command) => ssh(vm, command));
       expect(after.configDriveSha256).toBe(before.configDriveSha256);
       expect(await ssh(vm, 'hostname --all-ip-addresses')).toBe(after.address);
       expect(await ssh(vm, 'hostname; cat /var/user-data-runs')).toBe('dynamic\nran');
@@ -136,7 +110,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     },
 
     'fails if GRUB has too little memory for the kernel under UEFI': async () => {
-      const spec = { image: { containerDisk: IMAGE }, firmware: 'UEFI', resources: { vcpus: 1, memoryMiB: 128 } };
+      const spec = { ...debianSpec(fixture.stack), firmware: 'UEFI', resources: { vcpus: 1, memoryMiB: 128 } };
       const vm = await GuestVm.create(fixture.stack, 'small', { ...spec, terminationGracePeriodSeconds: 0 });
       const status = await eventually('the VM fails', () => vm.waitForPhase('Failed'));
       expect(status).toMatchObject({

@@ -10,6 +10,7 @@ import { cachedBuild, fingerprintSources } from '../../../tools/devstack/vm/cach
 export const DEBIAN_GUEST_PREREQUISITES: readonly Prerequisite[] = [
   onPath('mmdebstrap', 'the Debian guest', 'Debian package mmdebstrap'),
   onPath('mke2fs', 'the Debian guest', 'Debian package e2fsprogs'),
+  onPath('ssh', 'the Debian guest', 'Debian package openssh-client'),
 ];
 
 /** Returns the path of the cached qcow2 file. */
