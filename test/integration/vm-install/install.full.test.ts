@@ -40,12 +40,15 @@ describe('rendering', () => {
     return objects['Deployment/holdfast'].spec.template.spec.containers[0].args;
   };
 
-  test('by default, only the CRDs, Commands, Releases, the uninstall, the policy for host ports and the roles for users concern VMs', async () => {
+  test('by default, only the CRDs, the backups of worlds, Commands, Releases, a few policies and the roles for users concern VMs', async () => {
+    // The backups of worlds have the kinds and the agent's account of VM backups.
+    const forWorlds = /^holdfast-(backups|backup-author|vm-agent|locked-claims|claim-backups|claim-schedules)$/;
+    const forAllKinds =
+      /^holdfast-(baseline|commands|own-keys|not-in-kube-system|view|edit|moderator|release-members?|uninstall-finalizers)$/;
     for (const objects of [await renderChart(cluster), await renderInstall()]) {
       const others = Object.values(objects).filter(
-        ({ kind, metadata }) =>
-          kind !== 'CustomResourceDefinition' &&
-          !/^holdfast-(baseline|commands|view|edit|release-members?|uninstall-finalizers)$/.test(metadata.name),
+        ({ kind, metadata: { name } }) =>
+          kind !== 'CustomResourceDefinition' && !forWorlds.test(name) && !forAllKinds.test(name),
       );
       const forReleases = JSON.stringify(RELEASE_MEMBER_RULES.find(({ resources }) => resources[0] === 'computenodes'));
       expect(JSON.stringify(others).replace(forReleases, '')).not.toMatch(/-vm|compute/);
@@ -62,7 +65,7 @@ describe('rendering', () => {
   });
 
   test('vm.enabled equals --vms, and creates no member account', async () => {
-    const { 'Namespace/holdfast-system': _, ...wanted } = await renderInstall('--vms', ...IMAGE_FLAGS);
+    const { 'Namespace/holdfast-system': _, ...wanted } = await renderInstall('--vms', '--job-hooks', ...IMAGE_FLAGS);
     const objects = await renderChart(cluster, {
       vm: ENABLED,
       agonesSdk: { enabled: true },
