@@ -168,9 +168,7 @@ function recallUnreported(cache: ClusterCache, object: ComputeDisk): KeptDisk | 
 
 /** The disks of a node that was removed from its cluster are lost with it. */
 function canObserve(cache: ClusterCache, object: ComputeDisk): boolean {
-  const node = directoryNodeOf(object);
+  const [node, { state }] = [directoryNodeOf(object), object.spec];
   if (node === undefined) return cache.storage.claims.in(object.metadata.namespace).isFresh();
-  return (
-    object.spec.state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing'
-  );
+  return state === 'Lost' || cache.runtimeOf(node) !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -15,8 +15,7 @@ import { argsOf, listAll } from './resources.ts';
 import { findTemporalServer, listTemporalPods } from './temporal-pods.ts';
 
 const MOVE_FIRST = 'If the node will not return, remove the setting Stay, or back the disk up first.';
-const REBOOT_FIRST =
-  'To choose the time yourself, run `holdfast vm migrate --restart`. It overrides any PodDisruptionBudget.';
+const REBOOT_FIRST = 'To choose the time, run `holdfast vm migrate --restart`. It overrides any PodDisruptionBudget.';
 
 /** A cluster without VMs has no finding. No list is cut off, because any one VM stops the replacement of a pool. */
 export async function checkVmDrains(context: DoctorContext, leader: Promise<Lease | undefined>): Promise<Finding[]> {

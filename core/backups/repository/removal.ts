@@ -94,10 +94,7 @@ function listNeededForRecovery({ backups, vms }: RepositoryObservation): string[
   });
 }
 
-/**
- * Retention tells VMs apart by name and UUID. With `spec.uuid`, a VM that is created again has both, but new disks. Its
- * backups must not displace those of the earlier VM.
- */
+/** Retention groups by name and UUID. With `spec.uuid`, a new VM on fresh disks would displace an earlier VM's backups. */
 function listOfOtherDisks(backups: readonly ComputeNodeBackup[]): string[] {
   const snapshots = snapshotsOf(backups.filter(isGoodBackup));
   const newest = indexNewest(snapshots);

@@ -3,12 +3,9 @@ import { truncateList } from '../../util/truncate.ts';
 import type { CpuSupport } from '../protocol.ts';
 import type { NodeCpu } from './types.ts';
 
-const MAX_FEATURES_IN_MESSAGE = 20;
+const MAX_FEATURES = 20;
 
-/**
- * The most capable first. A report does not tell that, because it has only the features that a model lacks. AMD comes
- * first, because its CPUs can run some of Intel's later models, and Intel's none of these.
- */
+/** The most capable first, which no report tells. AMD leads, because its CPUs can also run some of Intel's models. */
 const MODEL_FAMILIES = `EPYC-Turin EPYC-Genoa EPYC-Milan EPYC-Rome EPYC GraniteRapids SapphireRapids SierraForest
   Icelake-Server Cooperlake Cascadelake-Server Skylake-Server Skylake-Client Broadwell Haswell IvyBridge SandyBridge
   Westmere Nehalem qemu64`.split(/\s+/);
@@ -41,12 +38,12 @@ export function findCpuProblem(cpuModel: string | undefined, support: CpuSupport
   const unknown = changes
     .map((change) => change.slice(1))
     .filter((name) => !absent.includes(name) && !` ${support.present} `.includes(` ${name} `));
-  if (unknown.length > 0) return `its qemu has no CPU feature named ${listFeatures(unknown)}`;
+  if (unknown.length > 0) return `its qemu has no CPU feature named ${truncateList(unknown.sort(), MAX_FEATURES)}`;
   const mask = BigInt(`0x${support.models[model]}`);
   const isNeeded = (name: string, bit: number): boolean =>
     (((mask >> BigInt(bit)) & 1n) === 1n || changes.includes(`+${name}`)) && !changes.includes(`-${name}`);
   const missing = absent.filter(isNeeded);
-  return missing.length === 0 ? undefined : `its CPU lacks ${listFeatures(missing)}`;
+  return missing.length === 0 ? undefined : `its CPU lacks ${truncateList(missing.sort(), MAX_FEATURES)}`;
 }
 
 /** The most capable model that all of `nodes` can run. Its latest version has the most protections against attacks. */
@@ -57,5 +54,3 @@ export function suggestCpuModel(nodes: readonly NodeCpu[]): string | undefined {
     .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }));
   return MODEL_FAMILIES.flatMap((family) => common.filter((model) => model.startsWith(`${family}-v`)))[0];
 }
-
-const listFeatures = (names: readonly string[]): string => truncateList(names.toSorted(), MAX_FEATURES_IN_MESSAGE);
