@@ -58,7 +58,9 @@ const specShape = z.object({
     .describe('Rejects the command unless the rollout is at this step, or the Release at this stage, counted from 0.'),
   revision: objectName
     .optional()
-    .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
+    .describe(
+      'Rejects the command unless a rollout to this revision is open, or the Release has this version, or the VM has this `metadata.generation`.',
+    ),
   version: objectName.optional().describe('Rejects the command unless the Release has this version.'),
   stage: objectName.optional().describe('Rejects the command unless the Release is at the stage of this name.'),
   waitingFor: objectName
@@ -203,7 +205,13 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
       isValid: (spec) => spec[field] === undefined || !isServerRestart(spec),
     }),
   ),
-  ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
+  ...(['step', 'pod'] as const).map(onlyForWorkloads),
+  {
+    ...onlyForWorkloads('revision'),
+    message: 'For a ComputeNode, the field revision applies only to the verbs abort and restart.',
+    cel: `!has(self.revision) || !(${IS_VM}) || self.verb in ['abort', 'restart']`,
+    isValid: (spec) => spec.revision === undefined || !isVm(spec) || ['abort', 'restart'].includes(spec.verb),
+  },
   ...(['version', 'stage', 'waitingFor'] as const).map(onlyForReleases),
   {
     cel: '!has(self.version) || !has(self.revision) || self.version == self.revision',

@@ -91,7 +91,7 @@ export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
       address,
       hosts,
       survey,
-      members: members.map((member) => applyDeadline(member, nowMs)),
+      members: members.map((member) => applyDeadline(member, nowMs, release.status)),
     };
   });
   return {

@@ -51,7 +51,7 @@ const RELEASE_HELP: Record<RolloutCommand, string> = {
   retry:
     'runs a failed hook again, restarts failed members, or undoes an abort.\nFor a completed Release: updates the members that have its version and are still waiting.',
   abort:
-    'returns the members of the current stage to their stable revisions. Earlier stages stay updated.\nIn the rollback of an unfinished version: returns all members of each stage at once.',
+    'returns the members of the current stage to their stable revisions. Earlier stages stay updated.\nA VM returns only if it was rebuilt, and to its previous root disk.\nIn the rollback of an unfinished version: returns all members of each stage at once, except VMs.',
   promote: 'turns off the remaining hooks, pauses and windows. The order and maxConcurrent still apply.',
 };
 /** Help text of `--pod`, for the commands that accept it. */

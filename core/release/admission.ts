@@ -88,9 +88,12 @@ function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating
     .filter((member) => candidates.has(member));
 }
 
-/** How many members of the stage may update at once. */
-export const resolveMaxConcurrent = ({ status }: Draft, { spec, members }: StageDraft): number =>
-  resolveIntOrPercent(status.fastRollback ? '100%' : (spec.maxConcurrent ?? 1), members.length, 'up') ?? 1;
+/** How many members of the stage may update at once. Unlike a workload, a VM serves nobody meanwhile. */
+export function resolveMaxConcurrent({ status }: Draft, { spec, members }: StageDraft): number {
+  const isFast =
+    status.fastRollback && members.every(({ kind, state }) => kind !== 'ComputeNode' || state === 'Current');
+  return resolveIntOrPercent(isFast ? '100%' : (spec.maxConcurrent ?? 1), members.length, 'up') ?? 1;
+}
 
 export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
   const updating = new Set(listUpdating(draft, stage));

@@ -10,6 +10,7 @@ import {
   type Draft,
   describeWait,
   findCurrentStage,
+  membersOf,
   type ReleaseInput,
   reopenStage,
   type StageDraft,
@@ -169,6 +170,7 @@ function retry({ draft, wait, stage }: Situation): string | undefined {
   }
   // An abort that arrives after the retry would count as a new failure.
   if (draft.orders.length > 0 && draft.status.commandFailure === undefined) return undefined;
+  if (membersOf(draft.stages).some(({ isAborted, state }) => isAborted && state === 'Updating')) return undefined;
   delete draft.status.abort;
   const open = draft.stages.filter(({ status }) => status.phase !== 'Passed' && status.phase !== 'Pending');
   open.forEach(reopenStage);
@@ -209,8 +211,8 @@ function abort({ draft, stage, input }: Situation): string | undefined {
   if (stage === undefined) return undefined;
   startAbort(draft, { message: `Requested ${describeSender(input)}`, requested: true });
   return isUndoingUnfinished(draft)
-    ? 'The rollback no longer waits for maxConcurrent or a freeze'
-    : 'Open rollouts return to their stable revisions';
+    ? 'The rollback no longer waits for a freeze, and only its VMs wait for maxConcurrent'
+    : 'Open rollouts return to their stable revisions, and rebuilt VMs to their previous root disks';
 }
 
 function promote({ draft, stage }: Situation): string | undefined {

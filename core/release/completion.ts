@@ -11,7 +11,7 @@ import type { Member } from './types.ts';
 export const listLeftBehind = (draft: Draft, { allMembers }: StageDraft): Member[] =>
   allMembers.filter(
     (member) =>
-      (member.state === 'Waiting' || (member.state === 'Failed' && member.gate)) &&
+      (member.state === 'Waiting' || (member.state === 'Failed' && (member.gate || member.isAborted))) &&
       hasVersion(draft, member) &&
       !isReverted(draft, member),
   );

@@ -238,9 +238,9 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
     // An abort has undone the stage already.
     superseded: phase === 'Passed' ? undefined : began && !abort?.delivered ? version : superseded,
   }));
-  const revisions = old.revisions?.map(({ member, revision, released, previous, earlier = [] }) => {
+  const revisions = old.revisions?.map(({ member, revision, released, previous, rebuild, earlier = [] }) => {
     const others = [...(completionTime ? [] : earlier), revision ?? []].flat().filter((each) => each !== released);
-    return { member, released, previous, earlier: [...new Set(others)].slice(-MAX_EARLIER_REVISIONS) };
+    return { member, released, previous, rebuild, earlier: [...new Set(others)].slice(-MAX_EARLIER_REVISIONS) };
   });
   return {
     stages,
@@ -275,7 +275,14 @@ function versionLeavesApproval({
 /** Returns the stage to its updates. Its hook and its pause run again afterwards. */
 export function reopenStage({ status }: StageDraft): void {
   status.phase = 'Updating';
-  for (const field of ['hookRun', 'hookFailure', 'pauseStartTime', 'pauseEndTime', 'completionTime'] as const)
+  for (const field of [
+    'hookRun',
+    'hookPassed',
+    'hookFailure',
+    'pauseStartTime',
+    'pauseEndTime',
+    'completionTime',
+  ] as const)
     delete status[field];
   for (const field of ['untestedImages', 'untested', 'interrupted', 'unchecked'] as const) delete status[field];
 }

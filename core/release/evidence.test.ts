@@ -29,7 +29,7 @@ describe('a stage that was skipped', () => {
     expect(release.status.stages?.[0]).toMatchObject({ untested: true, updated });
     release.send('resume');
     expect(release.finishAll().message).toContain('It is untested in stage a');
-    expect(release.status.log?.map(({ message }) => message)).toContain('Stage a was skipped, untested');
+    expect(release.status.log?.map(({ message }) => message)).toContain('Stage a has passed, untested');
     expect(release.commit('3').status.stages?.[0]?.untested).toBeUndefined();
   });
 

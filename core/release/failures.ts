@@ -15,6 +15,7 @@ import {
 } from './draft.ts';
 import { waitsForMatches } from './matches.ts';
 import { finishedAtMs } from './member-commands.ts';
+import { canUndoStage, hasOpenRebuild, listQueuedReturns, listVmsOut, servesNewDisk } from './rebuilds.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { commandFor, hintAtOtherVersion, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -23,8 +24,10 @@ import type { Member } from './types.ts';
 const RETRY_GRACE_MS = 5_000;
 
 /** An earlier version aborted this very revision. That is no new failure, and running it again is the user's choice. */
-export const isLeftAborted = (draft: Draft, { isAborted, revision, lastCommand }: Member): boolean =>
-  isAborted && lastCommand?.spec.revision === revision && lastCommand?.spec.reason !== commandReasonOf(draft);
+export const isLeftAborted = (draft: Draft, { kind, isAborted, revision, lastCommand }: Member): boolean =>
+  isAborted &&
+  (kind === 'ComputeNode' ? lastCommand?.spec.verb === 'abort' : lastCommand?.spec.revision === revision) &&
+  lastCommand?.spec.reason !== commandReasonOf(draft);
 
 /** What `retry` is for. A failure under another version says nothing about this one. */
 export const listRetriable = (draft: Draft, members: Member[]): Member[] =>
@@ -45,7 +48,7 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
     `try again with ${commandFor(draft, 'retry', reason)}`,
     `go on regardless with ${commandFor(draft, 'skip', reason)}`,
   ];
-  const canUndo = !isUndoingUnfinished(draft);
+  const canUndo = !isUndoingUnfinished(draft) && canUndoStage(draft, stage);
   const hint = canUndo
     ? `${retry}, ${skip}, or undo the stage with ${commandFor(draft, 'abort')}`
     : `${retry}, or ${skip}`;
@@ -58,7 +61,7 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
     const count = failed.length === 1 ? 'A member' : `${failed.length} members`;
     const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
     const vmHint = `fix or restart them yourself, or ${skip}`;
-    const areVms = failed.every(({ kind }) => kind === 'ComputeNode');
+    const areVms = !failed.some((member) => canRetry(draft, member));
     return {
       reason,
       message,
@@ -97,8 +100,11 @@ export function abortMembers(draft: Draft): Wait {
   const open = [
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
     ...draft.stages.flatMap((each) => each.allMembers).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
+    // In any stage, because a VM takes its image at any start, without an admission.
+    ...draft.stages.flatMap((each) => each.allMembers).filter((member) => hasOpenRebuild(draft, member)),
   ].filter((member) => !(member.isAborted || isLeaving(member)));
   const awaited = abortLastFirst(draft, open)?.spec.name;
+  const out = draft.stages.filter(isOpenStage).flatMap(listVmsOut);
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
   const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
   if (left.length === 0 && unread.length === 0) abort.delivered = true;
@@ -108,6 +114,14 @@ export function abortMembers(draft: Draft): Wait {
     message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}`,
     detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
     hint: hintAtOtherVersion(draft),
+    ...(out.length > 0 && { detail: `Not ready yet: ${listMembers(out, () => undefined)}` }),
+    ...(out.length > 0 &&
+      open.some(servesNewDisk) && {
+        detail: `${listMembers(out, () => undefined)} must be ready first. Not yet aborted: ${rest}`,
+        hint: `go on without them with ${commandFor(draft, 'skip', 'ReleaseAborted')}`,
+        verbs: ['skip'],
+        skips: out.map(({ id }) => id),
+      }),
     ...(awaited !== undefined && {
       detail: `Stage ${awaited} returns first. Not yet aborted: ${rest}`,
       hint: `abort them now with ${commandFor(draft, 'skip', 'ReleaseAborted')}`,
@@ -117,12 +131,14 @@ export function abortMembers(draft: Draft): Wait {
   };
 }
 
+const isOpenStage = ({ status }: StageDraft): boolean => status.startTime !== undefined && status.phase !== 'Passed';
+
 /** Aborts `open`, but a member that has begun only once the later stages have returned. Returns a stage that it waits for. */
 export function abortLastFirst(draft: Draft, open: Member[]): StageDraft | undefined {
-  const begun = new Set(open.filter(({ gate }) => gate !== 'Waiting'));
+  const begun = new Set(open.filter((each) => (each.rebuild ? servesNewDisk(each) : each.gate !== 'Waiting')));
   const isReturning = (stage: StageDraft): boolean => {
     // A stage that nobody can read must not delay an abort, unless it may have the version.
-    const isOpen = stage.status.startTime !== undefined && stage.status.phase !== 'Passed';
+    const isOpen = isOpenStage(stage);
     const isBusy = (member: Member): boolean =>
       begun.has(member) ||
       member.remains === 'pods' ||
@@ -133,12 +149,15 @@ export function abortLastFirst(draft: Draft, open: Member[]): StageDraft | undef
         hasVersion(draft, member) &&
         member.gate !== undefined);
     if (draft.skipped.has(skipKey('return', stage.spec.name))) return false;
-    return stage.members.some(isBusy) || (isOpen && stage.clusters.some(({ state }) => state !== 'ready'));
+    const isUnread = stage.clusters.some(({ state }) => state !== 'ready');
+    return stage.members.some(isBusy) || (isOpen && (isUnread || listVmsOut(stage).length > 0));
   };
   const last = draft.stages.findLast(isReturning);
   const earlier = draft.stages.slice(0, last?.index ?? 0).flatMap(({ allMembers }) => allMembers);
   const held = new Set(earlier.filter((member) => begun.has(member)));
-  for (const member of open) if (!held.has(member)) draft.orders.push({ member, verb: 'abort' });
+  const queued = new Set(draft.stages.flatMap((stage) => listQueuedReturns(stage, open)));
+  for (const member of open)
+    if (!(held.has(member) || queued.has(member))) draft.orders.push({ member, verb: 'abort' });
   return held.size > 0 ? last : undefined;
 }
 
@@ -150,11 +169,14 @@ export function nameMembersWithWorlds({ stages }: Draft): string | undefined {
   return truncateList(members, 3, ({ id }) => id) || undefined;
 }
 
-/** A restart is the only update of a VM, and is not repeated. */
+/** A restart that only changes a VM's machine is not repeated, and cannot be undone. */
+const canRetry = (draft: Draft, member: Member): boolean =>
+  member.kind !== 'ComputeNode' || member.isAborted || (hasOpenRebuild(draft, member) && !member.isServing);
+
 export function startRetries(draft: Draft, failed: Member[]): void {
   delete draft.status.outages;
   draft.status.retrying = failed
-    .filter(({ kind }) => kind !== 'ComputeNode')
+    .filter((member) => canRetry(draft, member))
     .map(({ id, lastCommand }) => ({ member: id, afterCommand: lastCommand?.metadata.uid }));
 }
 
@@ -168,7 +190,8 @@ export function retryMembers(draft: Draft): Wait | undefined {
     if (member?.state !== 'Failed' && member?.hadFailed !== true) return false;
     const command = member.lastCommand?.metadata.uid === afterCommand ? undefined : member.lastCommand;
     if (command && draft.nowMs > finishedAtMs(command) + RETRY_GRACE_MS) return false;
-    if (command === undefined) draft.orders.push({ member, verb: 'retry' });
+    const verb = member.kind === 'ComputeNode' && !member.isAborted ? 'restart' : 'retry';
+    if (command === undefined) draft.orders.push({ member, verb });
     retrying.push(member);
     return true;
   });

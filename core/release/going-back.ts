@@ -5,6 +5,7 @@ import { findClusterWait, findOtherVersions, waitForStatuses } from './blockers.
 import { type Draft, findCurrentStage, hasVersion, membersOf, type Wait } from './draft.ts';
 import { abortLastFirst } from './failures.ts';
 import { hasAwaitedServers } from './matches.ts';
+import { hasOpenRebuild } from './rebuilds.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { judgeRollback } from './rollback.ts';
 import { hintAtOtherVersion, listIds } from './text.ts';
@@ -82,7 +83,8 @@ export function speedUpRollback(draft: Draft): void {
   delete status.abort;
   const unreverted = membersOf(stages).filter(
     (member) =>
-      !(hasVersion(draft, member) || member.isAborted) && (member.gate === 'Admitted' || member.gate === 'Updated'),
+      !(hasVersion(draft, member) || member.isAborted) &&
+      (member.gate === 'Admitted' || member.gate === 'Updated' || hasOpenRebuild(draft, member)),
   );
   abortLastFirst(draft, unreverted);
 }

@@ -26,9 +26,9 @@ interface Sender {
 export const finishedAtMs = (command: Command): number =>
   isFinished(command) ? Date.parse(command.status?.completionTime ?? '') || 0 : expiresAtMs(command);
 
-/** A member can be stalled without a rollout, and a VM has no revisions. */
+/** A member can be stalled without a rollout, and only the restart of a VM that can be rebuilt could apply an untested image. */
 const revisionOf = ({ member, verb }: Order): string | undefined =>
-  verb === 'retry' || verb === 'restart' ? undefined : member.revision;
+  verb === 'retry' || (verb === 'restart' && member.rebuild === undefined) ? undefined : member.revision;
 
 const stepOf = ({ member, verb }: Order): number | undefined => (verb === 'resume' ? member.step : undefined);
 

@@ -50,3 +50,14 @@ test.each([
   const object = { ...aWorkload({ fleet: { maxPods: 9 } }), status };
   expect(toMember('local', { object, replicaSets: [] })).toMatchObject(expected);
 });
+
+test('a member whose only outdated pod is being scaled in says that it waits for that pod', () => {
+  const status: GameDeployment['status'] = {
+    ...{ observedGeneration: 1, currentRevision: 'r2', updateRevision: 'r2', replicas: 3, updatedReplicas: 2 },
+    conditions: [{ type: 'Ready', status: 'False', reason: 'WaitingForPlayers', observedGeneration: 1 }],
+  };
+  expect(toMember('local', { object: { ...aWorkload({ replicas: 2 }), status }, replicaSets: [] })).toMatchObject({
+    state: 'Pending',
+    cause: 'it still has pods of another revision',
+  });
+});

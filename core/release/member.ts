@@ -25,7 +25,7 @@ import { fieldsOf } from '../util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { judgeGameWorkload } from '../workload/status/outcome.ts';
 import type { Judgment, Member, MemberObject, MemberObjects } from './types.ts';
-import { judgeVm } from './vm-member.ts';
+import { judgeVm, listVmImages } from './vm-member.ts';
 
 export function toMember(cluster: string, objects: MemberObjects): Member {
   const { object, lastCommand } = objects;
@@ -45,7 +45,7 @@ export const hashOfRevision = (name: string): string => name.slice(name.lastInde
 
 /** A game workload's template is stored without validation. */
 function listImages(object: MemberObject): string[] {
-  if (object.kind === 'ComputeNode') return [];
+  if (object.kind === 'ComputeNode') return listVmImages(object);
   const { containers, initContainers } = fieldsOf(fieldsOf(object.spec.template).spec);
   const images = [containers, initContainers].flat().map((container) => fieldsOf(container).image);
   return images.filter((image) => typeof image === 'string');
@@ -75,18 +75,21 @@ interface Rollout {
 function judgeGameMember(workload: GameWorkload): Judgment {
   const { spec, status = {} } = workload;
   const { release, updateRevision, currentRevision, currentStepIndex = 0 } = status;
+  // Only the pods show a return whose rollout has not reported yet. One that a scale-in removes counts too, as it does in
+  // a rollout: it has players on a version that the next stage may not work with.
+  const hasOtherPods =
+    spec.replicas !== 0 && (status.updatedReplicas ?? 0) + countHeldReplicas(workload) < (status.replicas ?? 0);
   const judgment = judgeRollout(workload, {
     outcome: judgeGameWorkload(workload),
-    // Only the pods show a return whose rollout has not reported yet.
-    isOpen:
-      hasOpenRollout(status) ||
-      (spec.replicas !== 0 && (status.updatedReplicas ?? 0) + countHeldReplicas(workload) < (status.replicas ?? 0)),
+    isOpen: hasOpenRollout(status) || hasOtherPods,
     isPausedInSpec: spec.updateStrategy?.paused === true,
     gate: release?.gate,
     revision: updateRevision,
     names: [updateRevision, currentRevision],
     step: currentStepIndex < toSteps(spec).length ? currentStepIndex : undefined,
   });
+  if (judgment.state === 'Pending' && judgment.template !== undefined && !hasOpenRollout(status))
+    judgment.cause = 'it still has pods of another revision';
   judgment.oldServers = judgeOldServers(workload);
   const held = recordedHoldsOf(workload).filter(({ revision = updateRevision }) => revision !== updateRevision);
   if (held.length > 0) judgment.heldOrdinals = held.map(({ ordinal }) => ordinal);

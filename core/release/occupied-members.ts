@@ -6,10 +6,10 @@ import type { Slot } from '../../crds/release/status.ts';
 import type { Draft } from './draft.ts';
 import type { Member } from './types.ts';
 
-/** As within a workload. One that has begun leads its group, so that few have begun at a time. */
+/** As within a workload. One that has begun leads its group, so that few have begun at a time. A VM that is down is first. */
 export function sortEmptyFirst(members: Member[]): Member[] {
-  const rank = ({ waitsForPlayers, gate }: Member): number =>
-    2 * Number(waitsForPlayers === true) + Number(gate !== 'Admitted');
+  const rank = ({ waitsForPlayers, gate, kind, isAvailable }: Member): number =>
+    kind === 'ComputeNode' && !isAvailable ? -1 : 2 * Number(waitsForPlayers === true) + Number(gate !== 'Admitted');
   return members.toSorted((left, right) => rank(left) - rank(right));
 }
 

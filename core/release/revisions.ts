@@ -5,7 +5,8 @@
 import { MAX_EARLIER_REVISIONS, MAX_STAGE_IMAGES } from '../../crds/release/constants.ts';
 import type { MemberRecord } from '../../crds/release/status.ts';
 import { shortHash } from '../util/hash.ts';
-import { announce, type Draft, hasVersion, reopenStage, type StageDraft } from './draft.ts';
+import { announce, type Draft, hasVersion, reopenStage, type StageDraft, timeOf } from './draft.ts';
+import { hashSource } from './rebuilds.ts';
 import { findLastCompleted, judgeRollback } from './rollback.ts';
 import { listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -72,6 +73,7 @@ export function recordRevisions(draft: Draft): void {
     for (const member of stage.allMembers) recordMember(draft, member);
     const edited = stage.members.filter((member) => isEdited(draft, member) && mayJoinVersion(draft, stage, member));
     acceptEdits(draft, stage, edited);
+    recordRebuilds(draft, stage);
     const images = hashImages(stage.allMembers.filter((member) => isRecorded(draft, member)));
     stage.status.images = [...new Set([...(stage.status.images ?? []), ...images])].slice(-MAX_STAGE_IMAGES);
   }
@@ -89,6 +91,19 @@ function recordMember(draft: Draft, member: Member): void {
   const isUnclassified = record.revision === template && state === 'Waiting' && record.change === undefined;
   if (record.revision === undefined || isUnclassified)
     updateRecord(draft, id, { revision: template, change: classify(record, member) });
+}
+
+/** Call it again when the stage passes, which ends the rebuilds that have succeeded. */
+export function recordRebuilds(draft: Draft, { allMembers, status }: StageDraft): void {
+  for (const member of allMembers) {
+    const { rebuild: stored, unreadySince: since } = draft.records.get(member.id) ?? {};
+    // A VM does not record when its import ended.
+    const unreadySince = member.deadline && 'afterMs' in member.deadline ? (since ?? timeOf(draft)) : undefined;
+    const isDue = member.rebuild === 'pending' || member.rebuild === 'rebuilding';
+    const isOver = !isDue && member.state === 'Current' && status.phase === 'Passed';
+    const rebuild = isDue && isRecorded(draft, member) ? hashSource(member) : isOver ? undefined : stored;
+    if (rebuild !== stored || unreadySince !== since) updateRecord(draft, member.id, { rebuild, unreadySince });
+  }
 }
 
 /** A return is stored, so that the halt lasts when the member is then scaled, edited, deleted or unreachable. */

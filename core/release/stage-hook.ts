@@ -57,6 +57,7 @@ export function recordHookResult(draft: Draft, stage: StageDraft): void {
   const phase = run?.status?.phase ?? 'Pending';
   if (phase === 'Successful' || hookOf(draft, stage) === undefined) {
     status.phase = 'Pause';
+    if (phase === 'Successful') status.hookPassed = true;
     delete status.hookFailure;
     if (status.interrupted) reopenStage(stage);
     return;

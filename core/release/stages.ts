@@ -22,11 +22,12 @@ import {
   timeOf,
   type Wait,
 } from './draft.ts';
-import { checkEvidence, isUntested, listUntestedImages, waitForEvidence } from './evidence.ts';
+import { checkEvidence, isUntested, listUncheckedVms, listUntestedImages, waitForEvidence } from './evidence.ts';
 import { abortMembers, findFailure, listFailed, nameMembersWithWorlds, retryMembers, startAbort } from './failures.ts';
 import { findRevertedMembers, speedUpRollback, waitForDirection } from './going-back.ts';
 import { waitForMatches } from './matches.ts';
-import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
+import { canUndoStage } from './rebuilds.ts';
+import { forgetOldRecords, hasChange, markReleased, recordRebuilds, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
 import { commandFor, describeUntested, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -156,7 +157,11 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
 }
 
 /** Whoever ends the pause decides on these words. */
-function describePausedStage(draft: Draft, { spec, status, allMembers }: StageDraft): string {
+function describePausedStage(draft: Draft, stage: StageDraft): string {
+  const { spec, status, allMembers } = stage;
+  const unchecked = listUncheckedVms(draft, stage);
+  if (unchecked.length > 0)
+    return `Neither a readinessProbe nor a hook has checked ${listMembers(unchecked)}. Stage ${spec.name} is paused`;
   if (status.untested) return `${describeUntested(spec.name, draft.release.spec.version)}. The stage is paused`;
   const failed = listFailed(draft, allMembers);
   return `Stage ${spec.name} is updated${failed.length > 0 ? ` except for ${listMembers(failed)}` : ''}, and paused`;
@@ -171,28 +176,23 @@ function runPause(draft: Draft, stage: StageDraft): Wait | undefined {
     status.pauseStartTime ??= formatRfc3339(Math.ceil(draft.nowMs / 1000) * 1000);
     const { durationSeconds } = pause;
     const resume = commandFor(draft, 'resume', 'PausedByStage');
-    const undo = `or undo the stage with ${commandFor(draft, 'abort')}`;
+    const undo = canUndoStage(draft, stage) ? `, or undo the stage with ${commandFor(draft, 'abort')}` : '';
+    const verbs: Wait['verbs'] = undo ? ['resume', 'abort'] : ['resume'];
     const subject = `${describePausedStage(draft, stage)} until`;
     if (durationSeconds === undefined) {
       delete status.pauseEndTime;
       return {
         reason: 'PausedByStage',
         message: `${subject} someone resumes it`,
-        hint: `go on with ${resume}, ${undo}`,
-        verbs: ['resume', 'abort'],
+        hint: `go on with ${resume}${undo}`,
+        verbs,
       };
     }
     const untilMs = Date.parse(status.pauseStartTime) + durationSeconds * 1000;
     status.pauseEndTime = formatRfc3339(untilMs);
     const message = `${subject} ${status.pauseEndTime}`;
     if (draft.nowMs < untilMs)
-      return {
-        reason: 'PausedByStage',
-        message,
-        hint: `end it now with ${resume}, ${undo}`,
-        verbs: ['resume', 'abort'],
-        untilMs,
-      };
+      return { reason: 'PausedByStage', message, hint: `end it now with ${resume}${undo}`, verbs, untilMs };
   }
   status.phase = 'Confirming';
   return undefined;
@@ -204,13 +204,9 @@ function confirmStage(draft: Draft, stage: StageDraft): Wait | undefined {
   draft.orders.push(...updated.map((member) => ({ member, verb: 'confirm' as const })));
   if (updated.length > 0)
     return { reason: 'ConfirmingMembers', message: `Confirming the members of stage ${spec.name}` };
-  announce(
-    draft,
-    'Normal',
-    'StagePassed',
-    `Stage ${spec.name} ${status.untested ? 'was skipped, untested' : 'has passed'}`,
-  );
+  announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} has passed${status.untested ? ', untested' : ''}`);
   status.phase = 'Passed';
+  recordRebuilds(draft, stage);
   status.untestedImages = listUntestedImages(draft, stage);
   status.completionTime = timeOf(draft);
   delete status.superseded;

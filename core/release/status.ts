@@ -132,7 +132,8 @@ function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined):
     updating: listUpdating(draft, stage).length,
     failed: recount(
       last?.failed ?? 0,
-      listFailed(draft, allMembers),
+      // An abort also reaches the VMs of stages that never began.
+      listFailed(draft, allMembers).filter(({ rebuild }) => rebuild !== 'aborted' || stage.status.phase !== 'Pending'),
       pending.filter(({ hadFailed }) => hadFailed),
     ),
   };

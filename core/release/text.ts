@@ -25,7 +25,7 @@ export const describeUntested = (stage: string, version: string): string =>
 
 /** A stage that has passed despite something is never plainly `Passed`. */
 export const describePhase = ({ phase, untested, failed }: StageStatus): string =>
-  phase !== 'Passed' ? phase : untested ? 'Skipped, untested' : failed > 0 ? 'Passed with failures' : phase;
+  phase !== 'Passed' ? phase : untested ? 'Passed, untested' : failed > 0 ? 'Passed with failures' : phase;
 
 export const listIds = (ids: readonly string[]): string => truncateList(ids, MAX_NAMED, (id) => id);
 
@@ -39,8 +39,11 @@ export function commandFor(draft: Draft, command: RolloutCommand, waitingFor?: R
 }
 
 /** The ways on from a version that someone has rejected. None of them ships it. */
-export function hintAtOtherVersion({ release, status }: Draft): string {
+export function hintAtOtherVersion({ release, status, stages }: Draft): string {
   const canGoBack = !status.rollback && status.history?.some(({ outcome }) => outcome === 'Completed');
+  // `holdfast rollback` cannot restore the spec of a VM.
+  if (canGoBack && stages.some(({ members }) => members.some(({ kind }) => kind === 'ComputeNode')))
+    return 'set a new spec.version, or revert this one in your manifests';
   const rollback = boundCommand('rollback', release, { revision: release.spec.version });
   return `set a new spec.version${canGoBack ? `, or take this one back everywhere with \`${rollback}\`` : ''}`;
 }

@@ -5,6 +5,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
+import type { RebuildState } from '../compute-node/rebuild/state.ts';
 import type { Content } from '../config-maps/template.ts';
 import type { Misconfiguration } from './misconfigured.ts';
 import type { ReleaseReason } from './reasons.ts';
@@ -45,7 +46,7 @@ export interface Member extends Judgment {
   uid: string;
   generation: number;
   createdAtMs: number;
-  /** Those of its pod template. */
+  /** Those of its pod template, or the image and user data of a VM that can be rebuilt. */
   images: string[];
   /** The ConfigMaps of its revision. */
   contents?: Content[];
@@ -76,6 +77,10 @@ export interface Judgment {
   /** It has the pods that it needs, which may be none. */
   isAvailable: boolean;
   isAborted: boolean;
+  /** Set only for a VM with `onImageChange: Rebuild`. */
+  rebuild?: RebuildState;
+  /** A VM that is ready as soon as qemu runs. */
+  lacksProbe?: boolean;
   /** It has worlds that older versions must stay away from. With `newer`, some are known to have a newer revision. */
   hasWorlds?: 'newer' | 'any';
   /** For a `Pending` member: its last status showed a failure, or `ConfigChanging` may hide one. */
@@ -84,8 +89,8 @@ export interface Judgment {
   cause?: string;
   /** The message of its verdict, if that is a failure. It may still be `Updating`. */
   trouble?: string;
-  /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
-  deadline?: { atMs: number; cause: string };
+  /** When an `Updating` VM counts as failed. `afterMs` counts from its record's `unreadySince`. A workload reports its own. */
+  deadline?: { cause: string } & ({ atMs: number } | { afterMs: number });
   /** It has nothing to do until players leave, whether or not it is admitted. */
   waitsForPlayers?: boolean;
   /** Some of its pods have its template. Set only for a game workload, as is `sequence`. */

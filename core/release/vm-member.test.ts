@@ -112,3 +112,38 @@ it('fails a VM that is not ready ten minutes after its grace period', () => {
     cause: 'not ready after its restart: GuestNotReady',
   });
 });
+
+const REBUILDS = { root: { onImageChange: 'Rebuild' }, image: { containerDisk: 'web:2' }, progressDeadlineSeconds: 30 };
+const OLD = { image: { containerDisk: 'web:1' }, wasReady: true };
+
+/** Its root disk was exchanged at second 1. */
+function aRebuiltVm(conditions: object[], status: object, current: object = {}): ComputeNode {
+  const root = { firstId: 'first', current: { image: REBUILDS.image, ...current }, previous: { build: OLD } };
+  const vm = aVm(conditions, { root, recovery: { cause: 'Rebuild', phase: 'Placed' }, ...status }, DONE, REBUILDS);
+  vm.status!.placement!.placedAt = at(1);
+  return vm;
+}
+
+it.each<[string, object, object, string, number?]>([
+  ['downloads', { phase: 'Provisioning', reason: 'ImportingImage' }, { isImporting: true }, 'Updating'],
+  ['has no node', { phase: 'Provisioning', reason: 'Unschedulable' }, { isImporting: true }, 'Updating', 30_000],
+  ['cannot import', { phase: 'Failed', reason: 'InvalidImage' }, { isImporting: true }, 'Failed'],
+  ['boots', { reason: 'GuestNotReady' }, {}, 'Updating', 30_000],
+  ['powers itself off', { phase: 'Stopped' }, {}, 'Updating', 30_000],
+])('in a rebuild by anyone, a VM that %s', (_, status, current, state, afterMs) => {
+  const judgment = judgeVm(aRebuiltVm([down(0)], status, current), undefined);
+  expect([judgment.state, judgment.deadline]).toEqual([state, afterMs && expect.objectContaining({ afterMs })]);
+});
+
+it('counts the deadline of a rebuilt VM from the end of its import', () => {
+  const member = { id: 'db', ...judgeVm(aRebuiltVm([down(0)], { reason: 'GuestNotReady' }), APPLIED) } as Member;
+  const status = { revisions: [{ member: 'db', unreadySince: at(5000) }] };
+  expect(applyDeadline(member, CREATED_MS + 5_000_000).state).toBe('Updating');
+  expect(applyDeadline(member, CREATED_MS + 5_029_000, status).state).toBe('Updating');
+  expect(applyDeadline(member, CREATED_MS + 5_030_000, status).state).toBe('Failed');
+});
+
+it('does not take a VM for current before its condition shows a due rebuild', () => {
+  expect(judgeVm(aRebuiltVm([READY], {}), undefined)).toMatchObject({ state: 'Current', rebuild: 'rebuilt' });
+  expect(judgeVm(aRebuiltVm([READY], {}, OLD), undefined)).toMatchObject({ state: 'Pending', rebuild: 'pending' });
+});

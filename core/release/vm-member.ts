@@ -2,16 +2,22 @@
 import type { Command } from '../../crds/command.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
 import { hashMachines, listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { activeMigration } from '../compute-node/migration/record.ts';
+import { allowsRebuild } from '../compute-node/rebuild/source.ts';
+import { type RebuildState, rebuildStateOf } from '../compute-node/rebuild/state.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { Judgment, Member } from './types.ts';
 
 type Verdict = Pick<Judgment, 'state' | 'cause' | 'deadline'>;
 
-/** How long a guest may take to be ready after its shutdown. It is the default progress deadline of a Deployment. */
-const BOOT_DEADLINE_MS = 600_000;
+/** The default progress deadline of a Deployment. */
+const DEFAULT_DEADLINE_SECONDS = 600;
+
+/** These take as long as the disk is large, and fail by themselves if they stall. A containerDisk is pulled without a reason. */
+const BUSY_REASONS: readonly string[] = ['', 'Recovering', 'CopyingDataDisks', 'ImportingImage'];
 
 const NEEDS_STOP = 'a new pod may not have its static address: see its condition RestartRequired';
 
@@ -24,16 +30,31 @@ const describePhase = ({ status }: ComputeNode): string => status?.reason ?? sta
 /** A guest can also power itself off. */
 const isOff = ({ status }: ComputeNode): boolean => status?.power?.state === 'Stopped' || status?.phase === 'Stopped';
 
+const deadlineMsOf = ({ spec }: ComputeNode): number =>
+  (spec.progressDeadlineSeconds ?? DEFAULT_DEADLINE_SECONDS) * 1000;
+
+/** What a stage must test. A URL can hold credentials, so the checksum stands for it. */
+export function listVmImages({ spec: { root, image, userDataSecretRef: secret } }: ComputeNode): string[] {
+  if (root.onImageChange !== 'Rebuild') return [];
+  const name = image?.containerDisk ?? (image?.sha256 && `sha256:${image.sha256}`);
+  return [name ?? [], secret ? `the user data ${secret.name}/${secret.key}` : []].flat();
+}
+
 export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judgment {
   const { generation } = vm.metadata;
+  const rebuild = allowsRebuild(vm) ? rebuildStateOf(vm) : undefined;
   const base = {
     revision: String(generation),
     ...hashMachines(vm),
     isServing: !isOff(vm) && isReady(vm),
     isAvailable: isOff(vm) || isReady(vm),
-    isAborted: false,
+    isAborted: rebuild === 'returning' || rebuild === 'aborted',
+    rebuild,
+    lacksProbe: vm.spec.readinessProbe === undefined,
   };
-  const restart = lastCommand && judgeRestart(vm, lastCommand);
+  const exchange = rebuild && judgeRebuild(vm, rebuild);
+  if (exchange !== undefined) return { ...base, ...exchange };
+  const restart = lastCommand?.spec.verb === 'restart' ? judgeRestart(vm, lastCommand) : undefined;
   if (restart?.state === 'Updating' || vm.status?.observedGeneration === generation)
     return { ...base, ...(restart ?? judgeChange(vm)) };
   const cause = vm.status?.power === undefined ? describePhase(vm) : undefined;
@@ -41,11 +62,31 @@ export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judg
 }
 
 /** A judgment depends only on the objects, so that it can be kept until they change. This adds the time. */
-export function applyDeadline(member: Member, nowMs: number): Member {
-  const { deadline } = member;
-  return deadline === undefined || nowMs < deadline.atMs
-    ? member
-    : { ...member, state: 'Failed', cause: deadline.cause };
+export function applyDeadline(member: Member, nowMs: number, { revisions }: ReleaseStatus = {}): Member {
+  const { id, deadline } = member;
+  if (deadline === undefined) return member;
+  const sinceMs = (): number => Date.parse(revisions?.find((each) => each.member === id)?.unreadySince ?? '');
+  const atMs = 'atMs' in deadline ? deadline.atMs : sinceMs() + deadline.afterMs;
+  return nowMs >= atMs ? { ...member, state: 'Failed', cause: deadline.cause } : member;
+}
+
+/**
+ * An exchange of the root disk lasts until the guest is ready, whoever began it, and even if the spec is reverted meanwhile.
+ * The next VM must wait for it.
+ */
+function judgeRebuild(vm: ComputeNode, rebuild: RebuildState): Verdict | undefined {
+  const { phase, reason = '', power, recovery, placement } = vm.status ?? {};
+  const isFilling = rebuild === 'rebuilding' || rebuild === 'returning';
+  const isDownSinceThen =
+    !isReady(vm) && transitionMs(conditionOf(vm, 'Ready')) <= Date.parse(placement?.placedAt ?? '');
+  const isBooting = recovery?.cause === 'Rebuild' && rebuild !== 'pending' && isDownSinceThen;
+  const isAborted = rebuild === 'returning' || rebuild === 'aborted';
+  if (power?.state === 'Stopped' || !(isFilling || isBooting))
+    return isAborted ? { state: 'Failed', cause: 'its image was aborted' } : undefined;
+  const cause = `not ready after its ${isAborted ? 'abort' : 'rebuild'}: ${describePhase(vm)}`;
+  if (phase === 'Failed') return { state: 'Failed', cause };
+  const isBusy = isFilling && (phase === 'Stopping' || (phase === 'Provisioning' && BUSY_REASONS.includes(reason)));
+  return { state: 'Updating', deadline: isBusy ? undefined : { afterMs: deadlineMsOf(vm), cause } };
 }
 
 /**
@@ -54,7 +95,7 @@ export function applyDeadline(member: Member, nowMs: number): Member {
  */
 function judgeRestart(vm: ComputeNode, command: Command): Verdict | undefined {
   const { power, phase } = vm.status ?? {};
-  const allowedMs = vm.spec.terminationGracePeriodSeconds * 1000 + BOOT_DEADLINE_MS;
+  const allowedMs = vm.spec.terminationGracePeriodSeconds * 1000 + deadlineMsOf(vm);
   const updating = (sinceMs: number, cause: string): Verdict => ({
     state: 'Updating',
     deadline: { atMs: sinceMs + allowedMs, cause },
@@ -99,7 +140,7 @@ function judgeChange(vm: ComputeNode): Verdict {
   const obstacle = findLastingObstacle(vm);
   const required = conditionOf(vm, 'RestartRequired')?.reason;
   // The condition appears only once the change has its reservation, which is after `observedGeneration` has risen.
-  if (required !== 'SpecChanged' && listChangedFields(vm, placement).length > 0)
+  if (required !== 'SpecChanged' && (listChangedFields(vm, placement).length > 0 || rebuildStateOf(vm) === 'pending'))
     return obstacle === undefined ? { state: 'Pending' } : { state: 'Unmanaged', cause: obstacle };
   if (required === undefined) return { state: 'Current' };
   const upgrade = required === 'SpecChanged' ? undefined : required;

@@ -76,14 +76,14 @@ spec:
                   message: The field step does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .step
-                - rule: "!has(self.revision) || !(self.target.kind == 'ComputeNode')"
-                  message: The field revision does not apply to a ComputeNode.
-                  reason: FieldValueInvalid
-                  fieldPath: .revision
                 - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.revision) || !(self.target.kind == 'ComputeNode') || self.verb in ['abort', 'restart']"
+                  message: For a ComputeNode, the field revision applies only to the verbs abort and restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.version) || self.target.kind == 'Release'"
                   message: The field version applies only to a Release.
                   reason: FieldValueInvalid
@@ -179,7 +179,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 revision:
-                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
+                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version, or the VM has this `metadata.generation`.
                   type: string
                   minLength: 1
                   maxLength: 253

@@ -269,7 +269,7 @@ spec:
                         description: Waits after the pause, until the stage's fleets have no match of another version. It applies in a rollback too.
                         type: boolean
                       onFailure:
-                        description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions.
+                        description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions, and its rebuilt VMs to their previous root disks.
                         type: string
                         enum: [pause, abort]
             status:
@@ -500,6 +500,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                      hookPassed:
+                        description: True once the hook has succeeded.
+                        type: boolean
                       hookFailure:
                         description: Why the hook failed.
                         type: string
@@ -525,7 +528,7 @@ spec:
                         type: array
                         items: {type: string, maxLength: 64}
                       untested:
-                        description: True if `skip` has let the stage go on, although no available pod of it is known to run the version.
+                        description: True if no available pod is known to run the version, or if neither a probe nor a hook has checked its VMs.
                         type: boolean
                       interrupted:
                         description: True if pods were missing while the hook ran, so that the hook's success does not count.
@@ -572,6 +575,15 @@ spec:
                         description: The revision that `released` replaced. Absent if that change was a rollback.
                         type: string
                         maxLength: 64
+                      rebuild:
+                        description: Identifies a VM's new image and user data, while an abort can take them back.
+                        type: string
+                        maxLength: 64
+                      unreadySince:
+                        description: Since when a VM has its root disk, or is stuck, and is not ready.
+                        type: string
+                        maxLength: 64
+                        format: date-time
                       reverted:
                         description: Set when the member is reverted to an earlier template, until it has `revision` again.
                         type: object

@@ -85,7 +85,7 @@ export const stageSchema = z.object({
     .optional()
     .describe(
       'Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. ' +
-        "`abort` also returns the stage's members to their stable revisions.",
+        "`abort` also returns the stage's members to their stable revisions, and its rebuilt VMs to their previous root disks.",
     ),
 });
 

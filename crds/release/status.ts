@@ -52,6 +52,7 @@ const stageStatusSchema = z.object({
   startTime: timestamp.optional().describe('Time at which the first member was admitted, or the hook began.'),
   nextWindowTime: timestamp.optional().describe('Time at which the next window opens, while all are closed.'),
   hookRun: objectName.optional().describe("Name of the HookRun of the stage's hook."),
+  hookPassed: z.boolean().optional().describe('True once the hook has succeeded.'),
   hookFailure: text.optional().describe('Why the hook failed.'),
   pauseStartTime: timestamp.optional().describe('Time at which the pause began.'),
   pauseEndTime: timestamp.optional().describe('Time at which a timed pause ends.'),
@@ -64,7 +65,9 @@ const stageStatusSchema = z.object({
   untested: z
     .boolean()
     .optional()
-    .describe('True if `skip` has let the stage go on, although no available pod of it is known to run the version.'),
+    .describe(
+      'True if no available pod is known to run the version, or if neither a probe nor a hook has checked its VMs.',
+    ),
   interrupted: z
     .boolean()
     .optional()
@@ -85,6 +88,8 @@ const memberRecordSchema = z.object({
     .describe('`Back` is a return to `released` or `previous`. Absent if this version does not change the member.'),
   released: word.optional().describe('Its revision in the last version that completed.'),
   previous: word.optional().describe('The revision that `released` replaced. Absent if that change was a rollback.'),
+  rebuild: word.optional().describe("Identifies a VM's new image and user data, while an abort can take them back."),
+  unreadySince: timestamp.optional().describe('Since when a VM has its root disk, or is stuck, and is not ready.'),
   reverted: z
     .object({
       generation: z.int().min(0).describe('Its `metadata.generation` at that time.'),

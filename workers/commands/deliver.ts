@@ -15,7 +15,14 @@ import { type Command, isServerRestart } from '../../crds/command.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
-import { deployments, hookRuns, imageLoaders, type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
+import {
+  computeNodes,
+  deployments,
+  hookRuns,
+  imageLoaders,
+  type ObjectRef,
+  pods,
+} from '../../kubernetes/resource-types.ts';
 import { type Applied, type Channel, COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 import type { ObjectKey } from '../../workflows/ids.ts';
 import type { Runs } from './runs.ts';
@@ -49,6 +56,8 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
   if (rollout !== undefined && mayReachWorkload) await requireCurrent('workload', true);
   if (rollout !== undefined && spec.revision !== undefined && isFirst)
     await sender.requireRevision(rollout, spec.revision);
+  if (spec.target.kind === 'ComputeNode' && spec.revision !== undefined)
+    await requireGeneration(client, key, spec.revision);
   // After an earlier attempt, the run may be the retried hook, or the wait that has followed the skipped one.
   if (needsFailedHook(spec.verb) && spec.pod !== undefined && isFirst)
     await rejectIfIdle(client, spec.verb, key, spec.pod, runs.namespace);
@@ -77,6 +86,12 @@ export const describeNoRecipient = (command: Command, temporalNamespace?: string
   isServerRestart(command.spec)
     ? `${command.spec.target.kind} ${command.spec.target.name} does not exist in namespace ${command.metadata.namespace}`
     : COMMAND_ROUTES[command.spec.target.kind].describeMissing(keyOf(command), temporalNamespace);
+
+/** A late restart would give the VM an untested image, and a late abort could take it off a disk that it has had all along. */
+async function requireGeneration(client: KubernetesClient, key: ObjectKey, wanted: string): Promise<void> {
+  const generation = String((await findObject(client, computeNodes, key))?.metadata.generation);
+  if (generation !== wanted) throw new UserFacingError(`The ComputeNode has generation ${generation}, not ${wanted}`);
+}
 
 async function rejectIfIdle(
   client: KubernetesClient,

@@ -95,7 +95,8 @@ function listReleaseFailures(release: Release, verb: string): KnownFailure[] {
     found.push({ id: 'hook', message: `The hook of stage ${name} failed, and someone skipped it` });
   if (failed > 0 && phase !== 'Halted')
     found.push({ id: `${failed} failed`, message: `Failed members in stage ${name}: ${failed} of ${members}` });
-  if (untested || (failed > 0 && updated === 0))
+  // VMs without a probe leave a stage untested too. That is no failure, and the pause's message names them.
+  if ((untested && skipped !== undefined) || (failed > 0 && updated === 0))
     found.push({ id: 'untested', message: describeUntested(name, version) });
   return found;
 }

@@ -50,7 +50,7 @@ export const isAbortFaster = ({ rollback, revisions = [] }: ReleaseStatus): bool
 export function describeRollback(status: ReleaseStatus): string | undefined {
   if (!status.rollback || status.completionTime !== undefined) return undefined;
   const abort = isAbortFaster(status)
-    ? "returns each stage's members at once"
+    ? "returns each stage's members at once, except VMs"
     : "takes the stage's members to the last completed version again";
   const pace = status.fastRollback ? `The abort ${abort}` : `A freeze and maxConcurrent apply. An abort ${abort}`;
   return `The last stage goes first. Hooks, pauses and windows are skipped. ${pace}`;
@@ -68,7 +68,7 @@ function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
     version,
     stage,
     step,
-    purpose: verb === 'abort' && isAbortFaster(status) ? "return each stage's members at once" : purpose,
+    purpose: verb === 'abort' && isAbortFaster(status) ? "return each stage's members at once, except VMs" : purpose,
   }));
 }
 

@@ -13870,14 +13870,14 @@ spec:
                   message: The field step does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .step
-                - rule: "!has(self.revision) || !(self.target.kind == 'ComputeNode')"
-                  message: The field revision does not apply to a ComputeNode.
-                  reason: FieldValueInvalid
-                  fieldPath: .revision
                 - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.revision) || !(self.target.kind == 'ComputeNode') || self.verb in ['abort', 'restart']"
+                  message: For a ComputeNode, the field revision applies only to the verbs abort and restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.version) || self.target.kind == 'Release'"
                   message: The field version applies only to a Release.
                   reason: FieldValueInvalid
@@ -14000,7 +14000,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 revision:
-                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
+                  description: Rejects the command unless a rollout to this revision is open, or the Release has this version, or the VM has this `metadata.generation`.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -14502,7 +14502,7 @@ spec:
                         description: Waits after the pause, until the stage's fleets have no match of another version. It applies in a rollback too.
                         type: boolean
                       onFailure:
-                        description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions.
+                        description: Action if the hook fails, or more than `maxFailed` members do. `pause` (the default) halts the release. `abort` also returns the stage's members to their stable revisions, and its rebuilt VMs to their previous root disks.
                         type: string
                         enum:
                           - pause
@@ -14773,6 +14773,9 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                      hookPassed:
+                        description: True once the hook has succeeded.
+                        type: boolean
                       hookFailure:
                         description: Why the hook failed.
                         type: string
@@ -14802,7 +14805,7 @@ spec:
                           type: string
                           maxLength: 64
                       untested:
-                        description: True if `skip` has let the stage go on, although no available pod of it is known to run the version.
+                        description: True if no available pod is known to run the version, or if neither a probe nor a hook has checked its VMs.
                         type: boolean
                       interrupted:
                         description: True if pods were missing while the hook ran, so that the hook's success does not count.
@@ -14853,6 +14856,15 @@ spec:
                         description: The revision that `released` replaced. Absent if that change was a rollback.
                         type: string
                         maxLength: 64
+                      rebuild:
+                        description: Identifies a VM's new image and user data, while an abort can take them back.
+                        type: string
+                        maxLength: 64
+                      unreadySince:
+                        description: Since when a VM has its root disk, or is stuck, and is not ready.
+                        type: string
+                        maxLength: 64
+                        format: date-time
                       reverted:
                         description: Set when the member is reverted to an earlier template, until it has `revision` again.
                         type: object

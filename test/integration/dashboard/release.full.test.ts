@@ -122,8 +122,8 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     expect(await readImages(hub)).toMatchObject({ realm: 'game:1' });
     await button(page.getByRole('dialog'), 'Resume').click();
     await untilText(region(page, 'State'), /^Completed .*untested in stage test/);
-    await untilText(region(page, 'Stages').getByRole('rowheader'), /test Skipped, untested .*live Passed/);
-    expect(await hub.holdfast('get', 'release/realms')).toMatch(/! +0 +test +Skipped, untested/);
+    await untilText(region(page, 'Stages').getByRole('rowheader'), /test Passed, untested .*live Passed/);
+    expect(await hub.holdfast('get', 'release/realms')).toMatch(/! +0 +test +Passed, untested/);
 
     await confirm(page, 'Freeze');
     await link(page, 'Overview').click();

@@ -132,7 +132,9 @@ test('a new qemu is named by the completed release, and retry applies it in stag
   await cluster.holdfast('retry', 'release/vms');
   await untilRelease(cluster, 'vms', 'PausedByStage', 'test');
   await cluster.holdfast('resume', 'release/vms');
-  expect((await untilRelease(cluster, 'vms', 'ReleaseCompleted')).message).toBe('Version 4 has passed all stages.');
+  expect((await untilRelease(cluster, 'vms', 'ReleaseCompleted')).message).toBe(
+    'Version 4 has passed all stages. It is untested in stage test, live.',
+  );
   expect(transitions).toEqual(['trial', 'db-1', 'db-2'].flatMap((name) => [`${name} down`, `${name} up`]));
   expect(await cluster.kubectl('get', 'computenodes', '--output=json')).not.toContain('RestartRequired');
 });

@@ -76,8 +76,8 @@ function listEndings(release: Release): Action[] {
     consequence: `Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
   const back = isAbortFaster(status)
-    ? 'The members return to the last completed version, a whole stage at once, regardless of maxConcurrent and a freeze.'
-    : `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`;
+    ? 'The members return to the last completed version, a whole stage at once, regardless of a freeze. Only a stage with VMs keeps to maxConcurrent.'
+    : `The members of stage ${status.currentStage} return to their stable revisions. A VM returns only if it was rebuilt, and to its previous root disk. Earlier stages stay updated.`;
   const abort: Action = {
     verb: 'abort',
     label: 'Abort',

@@ -89,7 +89,7 @@ test('a stage whose only member failed and was skipped asks before it goes on, a
   expect(resume).toMatchObject({ verb: 'resume', emphasis: undefined, consequence: expect.any(String) });
   expect(resume?.failure?.message).toContain('No pod of stage a is known to run version 2');
   const [stage] = toStageRows(after(release, 'resume').release, { tone: 'progressing', label: '' }, []);
-  expect(stage?.badge).toEqual({ tone: 'waiting', label: 'Skipped, untested' });
+  expect(stage?.badge).toEqual({ tone: 'waiting', label: 'Passed, untested' });
 });
 
 test('the row shows a freeze, also after the last stage and behind a failure', () => {
