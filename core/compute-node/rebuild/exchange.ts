@@ -13,7 +13,7 @@ import { pendingCarry, withCarry } from '../restore/carry.ts';
 import { recordDisks } from '../restore/in-place.ts';
 import type { Identity } from '../restore/new-placement.ts';
 import { listPlacedDisks } from '../restore/record.ts';
-import { settleRoot } from './record.ts';
+import { isGood, settleRoot } from './record.ts';
 import { powerForNewPod } from './request.ts';
 import { currentBuild, idOf, isImporting } from './source.ts';
 import { wantedBuild } from './state.ts';
@@ -98,7 +98,9 @@ function leaveDisk(vm: PlacedVm, base: PlacedVm, kept: EarlierDisks | undefined,
   const left = { ...recordDisks(base, files, identity.placedAt), build, isOfRebuild: true };
   const earlier = hasNoDiskYet(base) ? undefined : withCarry(base, left);
   if (kept !== undefined) {
-    const status = onDisk(base, kept, identity.placedAt);
+    // Until the guest is ready there again, a good disk that it leaves is the last good one.
+    const wasReady = isGood(build) ? undefined : kept.build?.wasReady;
+    const status = onDisk(base, { ...kept, build: { ...kept.build, wasReady } }, identity.placedAt);
     return { ...status, root: { ...status.root!, previous: undefined }, recovery: { ...status.recovery!, earlier } };
   }
   const { image, userDataSecretRef } = wantedBuild(vm);

@@ -138,6 +138,18 @@ test('an abort returns, and declines the image until a retry or an edit', () => 
   expect(after.map(rebuildStateOf)).toEqual(['pending', 'pending', 'none']);
 });
 
+test('a revert that has not become ready does not displace the good disk that it has left', () => {
+  const reverted = rebuild(rebuild(FIRST, 'b'), 'a', false);
+  expect(reverted.status.placement.instanceId).toBe('i');
+  expect(rebuild(reverted, 'c').status.root?.previous?.instanceId).toBe('disk-b');
+});
+
+test('an abort that leads back to the image of a reverted spec does not decline that image', () => {
+  const importing = exchange(send(withImage(FIRST, 'b'), { name: 'restart' }), 'new');
+  const back = exchange(abort(withImage(importing, 'a')), 'unused');
+  expect([back.status.placement.instanceId, rebuildStateOf(back)]).toEqual(['i', 'none']);
+});
+
 test('an abort before the rebuild is only recorded, and one on a cordoned node waits', () => {
   expect(abort(withImage(FIRST, 'b')).status).toMatchObject({ recovery: undefined, power: FIRST.status.power });
   const [rebuilt, cordoned] = [rebuild(FIRST, 'b'), { ...instance, isCordoned: true }];

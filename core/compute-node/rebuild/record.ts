@@ -47,6 +47,8 @@ export function listRebuildDisks(vm: ComputeNode): string[] {
   return previous === undefined ? spentDisks : [nameOf(vm, previous), ...spentDisks];
 }
 
+export const isGood = ({ wasReady, isAborted }: Build): boolean => wasReady === true && !isAborted;
+
 /** `status.root` once the VM has released the disk that a rebuild replaced. A bad disk never displaces a good one. */
 export function settleRoot(vm: ComputeNode): RootStatus | undefined {
   const { root, recovery } = vm.status ?? {};
@@ -55,8 +57,7 @@ export function settleRoot(vm: ComputeNode): RootStatus | undefined {
   const { node, instanceId, adoptedBy, diskId, claimName } = placement;
   const left = { build, node, instanceId, adoptedBy, diskId, claimName, replacedAt, boots, rootSizeGiB, dataDiskFiles };
   const older = root.previous;
-  const isGood = build.wasReady && !build.isAborted;
-  const isKept = !build.isImporting && (isGood || older === undefined || older.build.isAborted);
+  const isKept = !build.isImporting && (isGood(build) || older === undefined || older.build.isAborted);
   const [previous, spent] = isKept ? [left, older] : [older, left];
   if (spent === undefined) return { ...root, previous };
   return { ...root, previous, spentDisks: [nameOf(vm, spent), ...(root.spentDisks ?? [])].slice(0, MAX_SPENT_DISKS) };

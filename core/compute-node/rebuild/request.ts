@@ -103,7 +103,10 @@ export function explainAbort(vm: PlacedVm, instance: Instance): Cause | undefine
 export function applyAbort(vm: ComputeNode, instance: Instance | undefined, mayWait = true): Result {
   const { root: before } = vm.status ?? {};
   if (before === undefined || rebuildStateOf(vm) === 'none') return {};
-  const root = { ...before, abortedId: idOf(buildOf(vm.spec)) };
+  const abortedId = idOf(buildOf(vm.spec));
+  // During an import, the way back can lead to the very image that a revert has named.
+  const isNamed = idOf(wantedBuild({ ...vm, status: { ...vm.status, root: { ...before, abortedId } } })) === abortedId;
+  const root = isNamed ? before : { ...before, abortedId };
   const aborted = { ...vm, status: { ...vm.status, root } };
   if (!needsOtherDisk(aborted)) return { root };
   const result = beginReturn(aborted, instance);

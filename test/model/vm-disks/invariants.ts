@@ -77,7 +77,7 @@ export const isDiscarded = ({ guest, takenBy, isNamed }: Volume) =>
 
 function findPermission(cluster: Cluster, volume: Volume): Loss | undefined {
   const holder = cluster.api.list(computeNodes).find((vm) => cluster.volumeOf(vm) === volume);
-  if (holder === undefined && !volume.isNamed && isGivenUp(cluster.world, volume)) return 'rebuilds gave it up';
+  if (holder === undefined && !volume.isNamed && isGivenUp(cluster, volume)) return 'rebuilds gave it up';
   if (!isDiscarded(volume) || (holder !== undefined && !isTerminating(holder))) return undefined;
   if (volume.isNamed) return 'its ComputeDisk was deleted';
   // The policy covers only the disk that the VM has, and none that a restore has replaced.

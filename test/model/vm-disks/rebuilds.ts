@@ -6,7 +6,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNodes, secrets } from '../../../kubernetes/resource-types.ts';
 import type { Cluster } from './cluster.ts';
-import type { Volume, World } from './world.ts';
+import type { Volume } from './world.ts';
 
 /** It cannot be imported. */
 export const BROKEN_IMAGE = 'broken';
@@ -18,7 +18,6 @@ export const REBUILD_SITUATIONS = [
   'a guest booted a new root disk',
   'a revert returned to the kept disk',
   'an abort returned to the kept disk',
-  'an abort imported the earlier image again',
   'a guest got user data whose Secret is gone',
   'a guest found its data disks on another volume',
   'rebuilds gave it up',
@@ -35,11 +34,17 @@ export function checkReplacement({ world }: Cluster, before: ComputeNode, after:
   if (!isReplaced) return;
   const image = root?.current.image?.containerDisk;
   const { image: asked, isAbort } = rebuilds?.request ?? {};
-  const isAsked = asked !== undefined && (isAbort ? image !== asked : image === asked);
+  // An abort during an import leads back to a disk that the VM had, even if the spec names its image again.
+  const isBack = image !== asked || before.status?.root?.current.isImporting;
+  const isAsked = asked !== undefined && (isAbort ? isBack : image === asked);
   if (rebuilds === undefined || !(isAsked || isTerminating(after)))
     return world.violate(`${after.metadata.name} gets a root disk of ${image} unasked`);
   if (!rebuilds.isReplaced && rebuilds.wasReady && rebuilds.image !== rebuilds.aborted)
     rebuilds.lastGood = { data, image: rebuilds.image };
+  // A disk that a person aborts is not good, even if a revert had only just returned to it.
+  const left = before.status?.root?.current;
+  const isAborted = rebuilds.aborted !== undefined && left?.image?.containerDisk === rebuilds.aborted;
+  if (isAborted && !left?.isImporting && rebuilds.lastGood?.image === rebuilds.aborted) rebuilds.lastGood = undefined;
   rebuilds.isReplaced = true;
 }
 
@@ -69,8 +74,11 @@ export function checkRebuiltBoot({ world, api }: Cluster, vm: ComputeNode, pod: 
 }
 
 /** A rebuild may erase a disk that it has left, unless that is the last good one or has the latest data disks. */
-export function isGivenUp(world: World, volume: Volume) {
-  const { guest, data } = volume;
+export function isGivenUp({ world, api }: Cluster, volume: Volume) {
+  const { owner, data } = volume;
+  // The guest of a disk that a drain has moved is its mover.
+  const vm = owner && api.find(computeNodes, owner);
+  const guest = volume.guest?.rebuilds ? volume.guest : vm && world.guestOf(vm);
   if (guest?.rebuilds === undefined || data === guest.rebuilds.lastGood?.data) return false;
   const hasLatestFiles = (other: Volume) =>
     other !== volume && Object.entries(guest.files ?? {}).every(([name, latest]) => other.files?.[name] === latest);

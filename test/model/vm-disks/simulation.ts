@@ -63,7 +63,7 @@ const REBUILD_WEIGHTS = {
     'delete old user data': 6,
     'lose a pod': 2,
   },
-  ...{ migrate: 3, drain: 1, uncordon: 12, 'crash the controller': 6, 'back up': 1, 'erase a disk': 1 },
+  ...{ migrate: 7, drain: 1, uncordon: 12, 'crash the controller': 6, 'back up': 1, 'erase a disk': 3 },
   ...{ 'add or remove a data disk': 2, 'delete a VM': 1, 'choose a disk': 12 },
 };
 

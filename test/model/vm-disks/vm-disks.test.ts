@@ -147,6 +147,17 @@ test('a data disk beside the root disk keeps its data, unless a person takes it 
 test('a rebuild needs a request, keeps every write to a data disk and the last good root disk, and can be aborted', () =>
   check('rebuilds', REBUILD_SITUATIONS, 8));
 
+test('an abort imports the earlier image again, with its user data, if the kept disk is gone', async () => {
+  const { violations, trace, seen } = await simulate(1, [
+    ...['create a VM that rebuilds', 'write', 'name a good image', 'restart', 'write', 'delete old user data'],
+    ...['erase a disk', 'see an erasure end', 'abort a rebuild', 'write'],
+  ]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen).toEqual(
+    expect.arrayContaining(['an abort imported the earlier image again', 'a guest got user data whose Secret is gone']),
+  );
+});
+
 test('an excluded data disk keeps its latest data through a restore in place and its undo', async () => {
   const restore = ['restore in place', 'see a restore end', 'write', 'undo a restore', 'see an undo end'];
   const { violations, trace, seen } = await simulate(1, [

@@ -62,6 +62,13 @@ const needsRestart = (vm: ComputeNode) =>
 export const REBUILD_ACTIONS: Actions = {
   'create a VM that rebuilds': [0, create],
   'change the image': [0, onVm(isLive, changeImage)],
+  'name a good image': [
+    0,
+    onVm(isLive, (cluster, vm) =>
+      cluster.api.update(computeNodes, vm.metadata, { spec: sourceOf(cluster, GOOD_IMAGES[1]!) }),
+    ),
+  ],
+  'see an erasure end': [0, ({ world, name }) => world.seen.includes('its ComputeDisk was deleted') && name],
   restart: [
     0,
     onVm(
