@@ -106,7 +106,11 @@ export function abortMembers(draft: Draft): Wait {
   const awaited = abortLastFirst(draft, open)?.spec.name;
   const out = draft.stages.filter(isOpenStage).flatMap(listVmsOut);
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
-  const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
+  // A retry that is still on its way lets a VM take the image again.
+  const mayBeRetried = ({ rebuild, lastCommand: last }: Member): boolean =>
+    rebuild === 'aborted' && last?.spec.verb === 'retry' && draft.nowMs < finishedAtMs(last) + RETRY_GRACE_MS;
+  const retried = membersOf(draft.stages).filter(mayBeRetried);
+  const left = [...open, ...retried, ...waiting.filter(({ state }) => state === 'Pending')];
   if (left.length === 0 && unread.length === 0) abort.delivered = true;
   const rest = [...unread, ...(left.length > 0 ? [listMembers(left)] : [])].join(', ');
   return {

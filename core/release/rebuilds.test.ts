@@ -62,6 +62,16 @@ test('retry restarts a VM whose rebuild has failed', () => {
   expect(release.sent).toEqual(['restart a-1', 'restart a-1']);
 });
 
+test('an abort is not delivered while an earlier retry is on its way to a VM', () => {
+  const { release } = poolOf({ onFailure: 'abort' }).commit('2').boot('failed').boot();
+  release.deliversAtOnce = false;
+  release.send('retry');
+  release.send('abort');
+  expect(release.status.abort?.delivered).toBeUndefined();
+  release.deliver().settle().deliver().settle();
+  expect([release.status.abort?.delivered, release.named('Waiting')]).toEqual([true, []]);
+});
+
 test('a new version with the aborted image waits for retry', () => {
   const pool = poolOf({ onFailure: 'abort' }).commit('2').boot('failed').boot();
   expect(pool.commit('3', { image: '2', size: 2 }).release.position).toBe('a MemberAborted');
