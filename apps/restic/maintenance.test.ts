@@ -15,8 +15,14 @@ const SNAPSHOTS = ['west', 'east', undefined, 'west', 'east'].map((cluster, day)
   tags: [SNAPSHOT_TAG, uuidTag('u'), scheduleTag('nightly'), ...(cluster ? [clusterTag(cluster)] : [])],
 }));
 
-/** Keeps the last backup, and returns the days whose snapshots remain. */
-async function keepLast(clusterUids: string[], known: string[], foreign: string[] = []): Promise<number[]> {
+/** Keeps the last backups, and returns the days whose snapshots remain. */
+async function keepLast(
+  clusterUids: string[],
+  known: string[],
+  foreign: string[] = [],
+  last = 1,
+  ofOtherDisks?: string[],
+): Promise<number[]> {
   let snapshots = SNAPSHOTS;
   const run = async ([command, ...args]: string[]): Promise<string> => {
     if (command === 'forget') snapshots = snapshots.filter(({ id }) => !args.includes(id));
@@ -24,12 +30,12 @@ async function keepLast(clusterUids: string[], known: string[], foreign: string[
     return command === 'snapshots' ? JSON.stringify(snapshots) : '';
   };
   const restic = { run, attempt: async (args: string[]) => ({ code: EXIT.ok, stdout: await run(args), errors: '' }) };
-  const rules = [{ namespace: 'games', schedule: 'nightly', uuids: ['u'], keep: { last: 1 } }];
+  const rules = [{ namespace: 'games', schedule: 'nightly', uuids: ['u'], keep: { last } }];
   const maintenance = {
     forget: [],
     protect: [],
     verify: false,
-    ownRetention: { rules, clusterUids, foreign },
+    ownRetention: { rules, clusterUids, foreign, ofOtherDisks },
   };
   expect((await maintain(maintenance, known, { restic } as unknown as TaskContext)).error).toBeUndefined();
   return snapshots.map(({ id }) => Number(id[0]));
@@ -43,4 +49,9 @@ test("retention neither removes nor counts another cluster's snapshots, until th
 test("a snapshot that names no cluster expires only if the controller knows it as this cluster's", async () => {
   expect(await keepLast(['west'], [idOf(2)])).toEqual([1, 3, 4]);
   expect(await keepLast(['west'], [idOf(2)], [idOf(2).slice(0, 8)])).toEqual([1, 2, 3, 4]);
+});
+
+test('the snapshots of other disks take no place from those of the VM', async () => {
+  const ofOtherDisks = [2, 3].map((day) => idOf(day).slice(0, 8));
+  expect(await keepLast(['west', 'east'], [idOf(2)], [], 2, ofOtherDisks)).toEqual([1, 2, 3, 4]);
 });

@@ -39,7 +39,8 @@ export async function maintain(
     const removed = await forget(restic, maintenance.forget);
     const { ownRetention: retention } = maintenance;
     const own = retention?.rules.length ? await listOwn(restic, retention, known) : [];
-    const expired = findExpired(own, retention?.rules ?? [], maintenance.protect);
+    const counted = own.filter(({ id }) => !retention?.ofOtherDisks?.includes(shortId(id)));
+    const expired = findExpired(counted, retention?.rules ?? [], maintenance.protect);
     if (expired.length > 0) {
       // An expired snapshot may be the last good one of its VM.
       damaged ??= await checkStructure(context);

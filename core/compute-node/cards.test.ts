@@ -34,7 +34,7 @@ test('a card keeps its slot and its MAC address when another is removed or added
   ]);
   expect(nextCards(vmWith([BACKUP, LAN, STORAGE], [STORAGE, LAN]))).toEqual([lan, storage]);
   const replaced = nextCards(vmWith([BACKUP, LAN, STORAGE], [{ attachment: 'wan' }, STORAGE, LAN]));
-  expect(replaced).toEqual([lan, storage, expect.objectContaining({ attachment: 'wan', slot: 1 })]);
+  expect(replaced).toEqual([expect.objectContaining({ attachment: 'wan', slot: 1 }), lan, storage]);
 });
 
 test('a card that returns with another address is a new card to the guest', () => {
@@ -77,4 +77,10 @@ test('a node whose agent would ignore the cards gets no such VM', () => {
   expect(place(placementInput(computeNode('db', { network: { extra: [LAN] } }), { clusters }))).toMatchObject({
     message: expect.stringContaining('too old for address, allowedMACs and extra'),
   });
+});
+
+test('a VM that is created again has a card that was appended in the same slot', () => {
+  const appended = nextCards(vmWith([STORAGE], [STORAGE, BACKUP]));
+  expect(appended).toMatchObject([STORAGE, BACKUP]);
+  expect(nextCards(computeNode('db', { network: { extra: [STORAGE, BACKUP] } }))).toEqual(appended);
 });

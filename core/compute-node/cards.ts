@@ -3,11 +3,10 @@ import type { Machine } from '../../crds/compute/allocation.ts';
 import type { ExtraCard } from '../../crds/compute/cards.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import { fnv32 } from '../util/hash.ts';
+import { unlessEmpty } from '../util/plain-json.ts';
 import type { VmDefinition } from './protocol.ts';
 
 type MachineCards = Pick<Machine, 'extraCards' | 'allowedMACs'>;
-
-const unlessEmpty = <T>(list: T[] | undefined): T[] | undefined => (list?.length ? list : undefined);
 
 /** The cards of the spec. One that the VM has keeps its slot, from which the guest derives its name. */
 export function toMachineCards({ spec: { network }, status }: ComputeNode): MachineCards {
@@ -17,16 +16,13 @@ export function toMachineCards({ spec: { network }, status }: ComputeNode): Mach
       .filter((card) => extra.some(({ attachment }) => attachment === card.attachment))
       .map(({ attachment, slot }) => [attachment, slot]),
   );
-  // By name, so that the order of the list means nothing.
-  const cards = extra
-    .toSorted((a, b) => (a.attachment < b.attachment ? -1 : 1))
-    .map((card) => {
-      let slot = slots.get(card.attachment) ?? 1;
-      while (!slots.has(card.attachment) && [...slots.values()].includes(slot)) slot += 1;
-      slots.set(card.attachment, slot);
-      return { ...card, slot };
-    });
-  return { extraCards: unlessEmpty(cards), allowedMACs: unlessEmpty(allowedMACs) };
+  const cards = extra.map((card) => {
+    let slot = slots.get(card.attachment) ?? 1;
+    while (!slots.has(card.attachment) && [...slots.values()].includes(slot)) slot += 1;
+    slots.set(card.attachment, slot);
+    return { ...card, slot };
+  });
+  return { extraCards: unlessEmpty(cards.toSorted((a, b) => a.slot - b.slot)), allowedMACs: unlessEmpty(allowedMACs) };
 }
 
 /** The fields of `spec.network` that give a machine's cards. */

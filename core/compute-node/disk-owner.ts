@@ -5,8 +5,8 @@ import type { DiskOwner } from './protocol.ts';
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const NAMESPACE = new RegExp(`^${LABEL}$`);
 const NAME = new RegExp(`^${LABEL}(\\.${LABEL})*$`);
-const MAC = /^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$/;
-const ADDRESS = /^[-.a-z0-9]{1,253}=[.0-9]{7,15}$/;
+export const MAC = /^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$/;
+const ADDRESS = /^[-.a-z0-9]{1,253}[=~][.0-9]{7,15}$/;
 const MAX_CARDS = 4;
 const MAX_LENGTH = 63;
 const MAX_ALIAS_LENGTH = 253;
@@ -25,7 +25,9 @@ export function parseDiskOwner(value: unknown): DiskOwner {
     namespace: read('namespace', 'the name of a namespace', (text) => NAMESPACE.test(text)),
     name: read('name', 'the name of a ComputeNode', (text) => NAME.test(text)),
     ...(fields.uuid !== undefined && { uuid: read('uuid', 'a lower case UUID', isUuid) }),
-    ...(fields.mac !== undefined && { mac: read('mac', 'a lower case unicast MAC address', (text) => MAC.test(text)) }),
+    ...(fields.mac !== undefined && {
+      mac: read('mac', 'a lower case unicast MAC address', (text) => MAC.test(text)),
+    }),
     ...(fields.image !== undefined && { image: read('image', 'a hash', (text) => NAME.test(text)) }),
     ...(fields.period !== undefined && { period: read('period', 'an ID', (text) => NAME.test(text)) }),
     ...(fields.networkMode === 'Nat' && { networkMode: 'Nat' }),

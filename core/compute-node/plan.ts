@@ -32,7 +32,6 @@ import { advanceRestore } from './restore/advance.ts';
 import { followFence, recordFence } from './restore/fence.ts';
 import { advanceRecovery } from './restore/recover.ts';
 import { recordSshKeys } from './ssh-keys.ts';
-import { recordInitialAddresses } from './static-addresses.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
 
 interface PlanOptions {
@@ -129,7 +128,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
-  const addresses = { guestAddresses: agent?.guestAddresses, initialAddresses: recordInitialAddresses(vm) };
+  const guestAddresses = agent?.guestAddresses;
   return {
     ...status,
     placement: { ...placement, state },
@@ -137,8 +136,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     power: applyObservation(power, observation, options.nowMs),
     fencedNode: recordFence(placement, observation),
     podName: pod?.metadata.name,
-    ...addresses,
-    address: guestAddressOf({ ...vm, status: { ...status, ...addresses } }, pod),
+    guestAddresses,
+    address: guestAddressOf({ ...vm, status: { ...status, guestAddresses } }, pod),
     unendedFreeze: recordUnendedFreeze(vm, agent),
     bootCount,
     rootStorage: recordRootStorage(placed, observation),

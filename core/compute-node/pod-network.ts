@@ -29,7 +29,6 @@ export const NETWORK_INIT_CAPABILITIES: readonly string[] = ['NET_ADMIN'];
 
 /** The pod's interface for a card on an attached network. A pod outlives agent upgrades, so this must not change. */
 export const attachedInterface = (slot: number): string => `attached${slot}`;
-export const ATTACHED_INTERFACE = attachedInterface(0);
 
 /** Every kubelet allows these sysctls: they are in the safe set. */
 export function podSysctls({ mode, ports = [] }: Network): { name: string; value: string }[] {

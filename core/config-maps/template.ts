@@ -9,7 +9,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
-import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
+import { fieldsOf, itemsOf, parseObject, unlessEmpty } from '../util/plain-json.ts';
 import { AGONES_SDK_ANNOTATION, DECLARED_VALUES_ANNOTATION, MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { isMountedAsFiles, listConfigMapNames } from './references.ts';
 import { type Configured, isListed, listImplicitSources, listSources } from './sources.ts';
@@ -111,9 +111,6 @@ export function recordImplicit(template: PodTemplateSpec, all: readonly Content[
     .map((content) => toImplicitContent(template, content));
   return contents.length === 0 ? undefined : { [IMPLICIT_CONFIG_ANNOTATION]: JSON.stringify({ contents }) };
 }
-
-const unlessEmpty = <T extends object>(fields?: T): T | undefined =>
-  Object.keys(fields ?? {}).length > 0 ? fields : undefined;
 
 /** The annotations for `spec.fleet`, if any. Leaves out the defaults, so that a rollback restores the fields as they were written. */
 export function recordFleet({ spec: { fleet } }: Configured): Record<string, string> | undefined {

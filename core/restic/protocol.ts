@@ -138,6 +138,8 @@ export interface OwnRetention {
   clusterUids: string[];
   /** Short IDs of the known snapshots of other clusters. It decides for those without a cluster tag. */
   foreign: string[];
+  /** Short IDs of the snapshots that have a VM's name and UUID, but are of other disks. They do not count either. */
+  ofOtherDisks?: string[];
 }
 
 /** These lock the repository, so they run between backups. */

@@ -41,3 +41,6 @@ export function parseObject(text: string | undefined): Fields | undefined {
     return undefined;
   }
 }
+
+export const unlessEmpty = <T extends object>(value?: T): T | undefined =>
+  Object.keys(value ?? {}).length > 0 ? value : undefined;

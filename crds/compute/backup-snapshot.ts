@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { MAX_LINEAGE } from '../api.ts';
 import { timestamp } from '../primitives.ts';
+import { addressListSchema } from './cards.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 import { dnsName, matching } from './rules.ts';
 import { worldSchema } from './world-backup.ts';
@@ -39,6 +40,7 @@ export const vmSchema = z.object({
   name: dnsName.describe('Its name.'),
   uuid: name.describe('Its UUID.'),
   mac: name.describe('Its MAC address.'),
+  addresses: addressListSchema.optional().describe('Its `status.root.current.addresses`.'),
   manifest: z.string().max(MAX_MANIFEST_LENGTH).describe('Its `labels` and `spec`, as JSON.'),
   claims: z
     .array(claimSchema)

@@ -1,7 +1,7 @@
 /** The network cards of a VM that are on attached networks. */
 import { z } from 'zod';
 import { type Rule, withRules } from '../rule.ts';
-import { dnsName, immutable, matching } from './rules.ts';
+import { dnsName, immutable, isSame, matching } from './rules.ts';
 
 export const MAX_EXTRA_CARDS = 3;
 const MAX_NAMESERVERS = 3;
@@ -61,24 +61,24 @@ export const cardRules: Rule<CardSettings>[] = [
     },
   },
   {
-    cel: `!has(self.gateway) || has(self.address) && ${withSubnet("self.address + '/' + self.gateway", 9, `[[${celValueAt(0)}, ${celValueAt(5)}]].all(v, v[0] != v[1] && v[0]/s == v[1]/s && (s < 4 || (v[1]+1)%s > 1))`)}`,
-    message: 'The gateway requires an address, and must be another host in its subnet.',
+    cel: `!has(self.gateway) || has(self.address) && ${withSubnet("self.address + '/' + self.gateway", 9, `[[${celValueAt(0)}, ${celValueAt(5)}]].all(v, v[0] != v[1] && (s == 1 || v[0]/s == v[1]/s) && (s < 4 || (v[1]+1)%s > 1))`)}`,
+    message: 'The gateway requires an address, and must be another host in its subnet, unless that is a /32.',
     reason: 'FieldValueInvalid',
     fieldPath: '.gateway',
     isValid({ address, gateway }) {
       if (gateway === undefined || address === undefined) return gateway === undefined;
       const n = numbersOf(`${address}/${gateway}`);
       const [own, other, size] = [valueAt(n, 0), valueAt(n, 5), 2 ** (32 - (n[4] ?? 0))];
-      const isNeighbor = own !== other && Math.floor(own / size) === Math.floor(other / size);
+      const isNeighbor = own !== other && (size === 1 || Math.floor(own / size) === Math.floor(other / size));
       return n.length !== 9 || (isNeighbor && isHost(other, size));
     },
   },
   {
-    cel: '!has(self.nameservers) || has(self.address)',
+    cel: '!has(self.nameservers) || size(self.nameservers) == 0 || has(self.address)',
     message: 'The field nameservers requires an address.',
     reason: 'FieldValueInvalid',
     fieldPath: '.nameservers',
-    isValid: ({ nameservers, address }) => nameservers === undefined || address !== undefined,
+    isValid: ({ nameservers, address }) => !nameservers?.length || address !== undefined,
   },
 ];
 
@@ -88,8 +88,7 @@ const extraCardSchema = withRules(
     mac: macSchema.optional().describe('MAC address of the card. Defaults to a generated one.'),
     ...cardShape,
   }),
-  // A guest reads these only at its first boot.
-  [...cardRules, ...['mac', 'address', 'gateway', 'nameservers'].map(immutable)],
+  [...cardRules, immutable('mac')],
 );
 
 export type ExtraCard = z.infer<typeof extraCardSchema>;
@@ -132,11 +131,11 @@ const uniqueAmongCards = (field: 'attachment' | 'mac'): Rule<Cards> =>
 export const allCardsRules: Rule<Cards>[] = [
   ...(['address', 'allowedMACs'] as const).map(
     (field): Rule<Cards> => ({
-      cel: `!has(self.${field}) || ${IS_ATTACHED}`,
+      cel: `!has(self.${field}) || size(self.${field}) == 0 || ${IS_ATTACHED}`,
       message: `The field ${field} requires mode Attached. In another mode, set it on a card in extra.`,
       reason: 'FieldValueInvalid',
       fieldPath: `.${field}`,
-      isValid: (network) => network[field] === undefined || network.mode === 'Attached',
+      isValid: (network) => !network[field]?.length || network.mode === 'Attached',
     }),
   ),
   uniqueAmongCards('attachment'),
@@ -157,6 +156,21 @@ export const allCardsRules: Rule<Cards>[] = [
     ({ address }, { mode }) => address !== undefined || mode !== 'User',
   ),
 ];
+
+/** A guest reads these only at its first boot. */
+export const ADDRESS_FIELDS = ['address', 'gateway', 'nameservers'] as const;
+export const ADDRESS_IMMUTABLE = "A card's address, gateway and nameservers are immutable once the VM is placed.";
+
+const keepsAddress = (now: string, before: string): string =>
+  ADDRESS_FIELDS.map((field) => `(${isSame(`${now}.${field}`, `${before}.${field}`)})`).join(' && ');
+
+/** For the whole ComputeNode. */
+export const addressRule: Rule<unknown> = {
+  cel: `!has(oldSelf.status) || !has(oldSelf.status.placement) || ${keepsAddress('self.spec.network', 'oldSelf.spec.network')} && (!has(self.spec.network.extra) || !has(oldSelf.spec.network.extra) || self.spec.network.extra.all(c, oldSelf.spec.network.extra.all(o, o.attachment != c.attachment || ${keepsAddress('c', 'o')})))`,
+  message: ADDRESS_IMMUTABLE,
+  reason: 'FieldValueInvalid',
+  fieldPath: '.spec.network',
+};
 
 /** The static addresses of a guest, each as `attachment=address`. */
 export const addressListSchema = z.array(z.string().max(269)).max(MAX_EXTRA_CARDS + 1);

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { otherAllocationSchema, placementSchema } from './allocation.ts';
-import { addressListSchema } from './cards.ts';
 import { dataDiskFileSchema, diskOriginSchema, MAX_DATA_DISK_FILES, rootStorageSchema } from './disks.ts';
 import { guestAddressesSchema, sshKeysStatusSchema } from './guest-agent.ts';
 import { migrationSchema } from './migration.ts';
@@ -102,9 +101,6 @@ export const computeNodeStatusSchema = z
     address: name
       .optional()
       .describe('IP address at which the guest is reached: that of its pod, or in Attached mode its static one.'),
-    initialAddresses: addressListSchema
-      .optional()
-      .describe('The static addresses that the guest got at its first boot, as `attachment=address`.'),
     guestAddresses: guestAddressesSchema
       .optional()
       .describe('The IP addresses that the guest claims to have. Absent unless it runs qemu-guest-agent.'),

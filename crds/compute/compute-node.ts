@@ -7,6 +7,7 @@ import { labelKey, labelMap, labelValue, selectedLabels } from '../label.ts';
 import { dnsLabel, timestamp } from '../primitives.ts';
 import { type Rule, withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
+import { addressRule } from './cards.ts';
 import { type ComputeNodeStatus, computeNodeStatusSchema } from './compute-node-status.ts';
 import { defaultRules } from './default-rules.ts';
 import { deletionPolicySchema } from './deletion-policy.ts';
@@ -303,6 +304,7 @@ export const computeNodeDefinition: KindDefinition = {
   status: computeNodeStatusSchema,
   rules: [
     ...restoredSpecRules,
+    addressRule,
     ...rebuildRules,
     ...defaultRules,
     dataDiskSizeRule,

@@ -18,7 +18,7 @@ export const diskOriginSchema = z.object({
   image: z.string().max(63).optional().describe('A hash that identifies its image.'),
   period: z.string().max(63).optional().describe("The `id` in the `lineage` of the disk's latest backups."),
   networkMode: z.enum(['Nat']).optional().describe('Set if its last VM had this network mode.'),
-  addresses: addressListSchema.optional().describe('The `initialAddresses` of its last VM.'),
+  addresses: addressListSchema.optional().describe('The `root.current.addresses` of its last VM.'),
 });
 export type DiskOrigin = z.infer<typeof diskOriginSchema>;
 

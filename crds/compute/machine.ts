@@ -114,10 +114,12 @@ export const networkSchema = withRules(networkFields, [
   notInAttachedMode('podAnnotations'),
   ...cardRules,
   ...allCardsRules,
-  // default-rules.ts has the rule for mode.
+  // default-rules.ts has the rule for mode, and cards.ts that for the addresses.
   ...Object.keys(networkFields.shape)
     .filter(
-      (field) => !['mode', 'model', 'allowedMACs', 'extra'].includes(field) && !hasRestoredSpecRule(`network.${field}`),
+      (field) =>
+        !['mode', 'model', 'extra', ...Object.keys(cardShape)].includes(field) &&
+        !hasRestoredSpecRule(`network.${field}`),
     )
     .map(immutable),
 ]);

@@ -5,6 +5,7 @@ import { MAX_SPENT_DISKS } from '../api.ts';
 import { count, timestamp } from '../primitives.ts';
 import type { Rule } from '../rule.ts';
 import { describedAt } from '../structural.ts';
+import { addressListSchema } from './cards.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES } from './disks.ts';
 
 const name = z.string().max(253);
@@ -28,6 +29,9 @@ const buildSchema = z.object({
   userDataSecretRef: describedAt('spec.userDataSecretRef', z.object({ name, key: name }))
     .optional()
     .describe('Its user data.'),
+  addresses: addressListSchema
+    .optional()
+    .describe('The static addresses of its first boot, as `attachment=address`, or with `~` if that is not certain.'),
   isImporting: flag.describe('True from a rebuild until the first boot.'),
   wasReady: flag.describe('True once the guest has been ready on it.'),
   isAborted: flag.describe('True if an abort has taken the VM off it.'),

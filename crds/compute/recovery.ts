@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
 import { describedAt } from '../structural.ts';
 import { otherPlacementSchema } from './allocation.ts';
+import { lineageSchema } from './backup-snapshot.ts';
 import { dataDiskFileSchema, MAX_DATA_DISK_FILES, MAX_DATA_DISKS } from './disks.ts';
 import { otherBuildSchema } from './rebuild.ts';
 import { restoreSchema } from './restore.ts';
@@ -19,6 +20,7 @@ const rootCopySchema = z.object({
   id: name.describe('Identifies the restore.'),
   backup: name.describe('Name of the ComputeNodeBackup.'),
   at: timestamp.describe('When the restore began.'),
+  lineage: lineageSchema.optional().describe('The history of the disks that it replaced.'),
 });
 
 const earlierDisksSchema = z.object({

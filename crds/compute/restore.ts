@@ -34,7 +34,7 @@ export const restoreSchema = z.object({
   snapshot: name.describe("restic's ID of its snapshot."),
   takenAt: backupSnapshotSchema.shape.takenAt,
   source: vmSchema
-    .pick({ namespace: true, name: true, uuid: true, hasUserData: true })
+    .pick({ namespace: true, name: true, uuid: true, hasUserData: true, addresses: true })
     .describe('The VM that was backed up.'),
   files: backupSnapshotSchema.shape.files,
   lineage: lineageSchema.optional().describe('The history of the disks up to that backup, newest first.'),

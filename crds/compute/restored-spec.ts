@@ -6,6 +6,7 @@
 import type { Rule } from '../rule.ts';
 import { CAN_CHOOSE_STORAGE } from './default-rules.ts';
 import { MAY_CHANGE_SOURCE, SOURCE_MESSAGES } from './rebuild.ts';
+import { isSame } from './rules.ts';
 
 const FROM_BACKUP = 'has(oldSelf.spec.image) && has(oldSelf.spec.image.backup)';
 const HAS_DATA =
@@ -31,12 +32,9 @@ export const hasRestoredSpecRule = (path: string): boolean => path in EXCEPTIONS
 export const describeImmutable = (path: string): string =>
   path === 'image' ? SOURCE_MESSAGES.immutable(path) : `The field ${path.split('.').at(-1)} is immutable.`;
 
-export const restoredSpecRules: Rule<unknown>[] = Object.entries(EXCEPTIONS).map(([path, exception]) => {
-  const [now, before] = [`self.spec.${path}`, `oldSelf.spec.${path}`];
-  return {
-    cel: `(has(${now}) ? has(${before}) && ${now} == ${before} : !has(${before})) || (${exception})`,
-    message: describeImmutable(path),
-    reason: 'FieldValueInvalid',
-    fieldPath: `.spec.${path}`,
-  };
-});
+export const restoredSpecRules: Rule<unknown>[] = Object.entries(EXCEPTIONS).map(([path, exception]) => ({
+  cel: `(${isSame(`self.spec.${path}`, `oldSelf.spec.${path}`)}) || (${exception})`,
+  message: describeImmutable(path),
+  reason: 'FieldValueInvalid',
+  fieldPath: `.spec.${path}`,
+}));

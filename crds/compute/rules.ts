@@ -10,10 +10,13 @@ export function matching(pattern: string, maxLength: number, message: string): z
   return withRules(z.string().max(maxLength), [{ cel, message, reason: 'FieldValueInvalid', isValid }]);
 }
 
+export const isSame = (now: string, before: string): string =>
+  `has(${now}) ? has(${before}) && ${now} == ${before} : !has(${before})`;
+
 /** A rule for the parent object, because a rule on the field would not run when the field is added or removed. */
 export function immutable(field: string): Rule<unknown> {
   return {
-    cel: `has(self.${field}) ? has(oldSelf.${field}) && self.${field} == oldSelf.${field} : !has(oldSelf.${field})`,
+    cel: isSame(`self.${field}`, `oldSelf.${field}`),
     message: `The field ${field} is immutable.`,
     reason: 'FieldValueInvalid',
     fieldPath: `.${field}`,

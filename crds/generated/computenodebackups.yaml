@@ -507,6 +507,11 @@ spec:
                           type: string
                           maxLength: 253
                           description: Its MAC address.
+                        addresses:
+                          description: Its `status.root.current.addresses`.
+                          maxItems: 4
+                          type: array
+                          items: {type: string, maxLength: 269}
                         manifest:
                           type: string
                           maxLength: 131072

@@ -53,6 +53,10 @@ spec:
               message: The field storageClassName is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.root.storageClassName
+            - rule: "!has(oldSelf.status) || !has(oldSelf.status.placement) || (has(self.spec.network.address) ? has(oldSelf.spec.network.address) && self.spec.network.address == oldSelf.spec.network.address : !has(oldSelf.spec.network.address)) && (has(self.spec.network.gateway) ? has(oldSelf.spec.network.gateway) && self.spec.network.gateway == oldSelf.spec.network.gateway : !has(oldSelf.spec.network.gateway)) && (has(self.spec.network.nameservers) ? has(oldSelf.spec.network.nameservers) && self.spec.network.nameservers == oldSelf.spec.network.nameservers : !has(oldSelf.spec.network.nameservers)) && (!has(self.spec.network.extra) || !has(oldSelf.spec.network.extra) || self.spec.network.extra.all(c, oldSelf.spec.network.extra.all(o, o.attachment != c.attachment || (has(c.address) ? has(o.address) && c.address == o.address : !has(o.address)) && (has(c.gateway) ? has(o.gateway) && c.gateway == o.gateway : !has(o.gateway)) && (has(c.nameservers) ? has(o.nameservers) && c.nameservers == o.nameservers : !has(o.nameservers)))))"
+              message: A card's address, gateway and nameservers are immutable once the VM is placed.
+              reason: FieldValueInvalid
+              fieldPath: .spec.network
             - rule: "(has(self.spec.userDataSecretRef) ? has(oldSelf.spec.userDataSecretRef) && self.spec.userDataSecretRef == oldSelf.spec.userDataSecretRef : !has(oldSelf.spec.userDataSecretRef)) || (has(oldSelf.spec.root.onImageChange) && oldSelf.spec.root.onImageChange == 'Rebuild') && !(has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') || (has(self.spec.root.onImageChange) && self.spec.root.onImageChange == 'Rebuild') && has(self.spec.image) && (has(self.spec.image.containerDisk) || has(self.spec.image.url))"
               message: The field userDataSecretRef is immutable, unless root.onImageChange is Rebuild and the image has a containerDisk or a url.
               reason: FieldValueInvalid
@@ -541,19 +545,19 @@ spec:
                       message: "The address must be that of a host: not a network, broadcast, loopback or multicast address."
                       reason: FieldValueInvalid
                       fieldPath: .address
-                    - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && v[0]/s == v[1]/s && (s < 4 || (v[1]+1)%s > 1))))"
-                      message: The gateway requires an address, and must be another host in its subnet.
+                    - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && (s == 1 || v[0]/s == v[1]/s) && (s < 4 || (v[1]+1)%s > 1))))"
+                      message: The gateway requires an address, and must be another host in its subnet, unless that is a /32.
                       reason: FieldValueInvalid
                       fieldPath: .gateway
-                    - rule: "!has(self.nameservers) || has(self.address)"
+                    - rule: "!has(self.nameservers) || size(self.nameservers) == 0 || has(self.address)"
                       message: The field nameservers requires an address.
                       reason: FieldValueInvalid
                       fieldPath: .nameservers
-                    - rule: "!has(self.address) || has(self.mode) && self.mode == 'Attached'"
+                    - rule: "!has(self.address) || size(self.address) == 0 || has(self.mode) && self.mode == 'Attached'"
                       message: The field address requires mode Attached. In another mode, set it on a card in extra.
                       reason: FieldValueInvalid
                       fieldPath: .address
-                    - rule: "!has(self.allowedMACs) || has(self.mode) && self.mode == 'Attached'"
+                    - rule: "!has(self.allowedMACs) || size(self.allowedMACs) == 0 || has(self.mode) && self.mode == 'Attached'"
                       message: The field allowedMACs requires mode Attached. In another mode, set it on a card in extra.
                       reason: FieldValueInvalid
                       fieldPath: .allowedMACs
@@ -585,18 +589,6 @@ spec:
                       message: The field addressing is immutable.
                       reason: FieldValueInvalid
                       fieldPath: .addressing
-                    - rule: "has(self.address) ? has(oldSelf.address) && self.address == oldSelf.address : !has(oldSelf.address)"
-                      message: The field address is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .address
-                    - rule: "has(self.gateway) ? has(oldSelf.gateway) && self.gateway == oldSelf.gateway : !has(oldSelf.gateway)"
-                      message: The field gateway is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .gateway
-                    - rule: "has(self.nameservers) ? has(oldSelf.nameservers) && self.nameservers == oldSelf.nameservers : !has(oldSelf.nameservers)"
-                      message: The field nameservers is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .nameservers
                     - rule: "has(self.ports) ? has(oldSelf.ports) && self.ports == oldSelf.ports : !has(oldSelf.ports)"
                       message: The field ports is immutable.
                       reason: FieldValueInvalid
@@ -688,11 +680,11 @@ spec:
                             message: "The address must be that of a host: not a network, broadcast, loopback or multicast address."
                             reason: FieldValueInvalid
                             fieldPath: .address
-                          - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && v[0]/s == v[1]/s && (s < 4 || (v[1]+1)%s > 1))))"
-                            message: The gateway requires an address, and must be another host in its subnet.
+                          - rule: "!has(self.gateway) || has(self.address) && [(self.address + '/' + self.gateway).findAll('[0-9]{1,3}').map(x, int(x))].all(n, size(n) != 9 || n[4] < 1 || n[4] > 32 || [[1,2,4,8,16,32,64,128][(32-n[4])%8] * [1,256,65536,16777216][(32-n[4])/8]].all(s, [[(n[0]*16777216+n[1]*65536+n[2]*256+n[3]), (n[5]*16777216+n[6]*65536+n[7]*256+n[8])]].all(v, v[0] != v[1] && (s == 1 || v[0]/s == v[1]/s) && (s < 4 || (v[1]+1)%s > 1))))"
+                            message: The gateway requires an address, and must be another host in its subnet, unless that is a /32.
                             reason: FieldValueInvalid
                             fieldPath: .gateway
-                          - rule: "!has(self.nameservers) || has(self.address)"
+                          - rule: "!has(self.nameservers) || size(self.nameservers) == 0 || has(self.address)"
                             message: The field nameservers requires an address.
                             reason: FieldValueInvalid
                             fieldPath: .nameservers
@@ -700,18 +692,6 @@ spec:
                             message: The field mac is immutable.
                             reason: FieldValueInvalid
                             fieldPath: .mac
-                          - rule: "has(self.address) ? has(oldSelf.address) && self.address == oldSelf.address : !has(oldSelf.address)"
-                            message: The field address is immutable.
-                            reason: FieldValueInvalid
-                            fieldPath: .address
-                          - rule: "has(self.gateway) ? has(oldSelf.gateway) && self.gateway == oldSelf.gateway : !has(oldSelf.gateway)"
-                            message: The field gateway is immutable.
-                            reason: FieldValueInvalid
-                            fieldPath: .gateway
-                          - rule: "has(self.nameservers) ? has(oldSelf.nameservers) && self.nameservers == oldSelf.nameservers : !has(oldSelf.nameservers)"
-                            message: The field nameservers is immutable.
-                            reason: FieldValueInvalid
-                            fieldPath: .nameservers
                         properties:
                           attachment:
                             type: string
@@ -1256,11 +1236,6 @@ spec:
                   description: "IP address at which the guest is reached: that of its pod, or in Attached mode its static one."
                   type: string
                   maxLength: 253
-                initialAddresses:
-                  description: The static addresses that the guest got at its first boot, as `attachment=address`.
-                  maxItems: 4
-                  type: array
-                  items: {type: string, maxLength: 269}
                 guestAddresses:
                   description: The IP addresses that the guest claims to have. Absent unless it runs qemu-guest-agent.
                   maxItems: 16
@@ -1393,6 +1368,11 @@ spec:
                           properties:
                             name: {type: string, maxLength: 253}
                             key: {type: string, maxLength: 253}
+                        addresses:
+                          description: The static addresses of its first boot, as `attachment=address`, or with `~` if that is not certain.
+                          maxItems: 4
+                          type: array
+                          items: {type: string, maxLength: 269}
                         isImporting:
                           description: True from a rebuild until the first boot.
                           type: boolean
@@ -1428,6 +1408,10 @@ spec:
                               properties:
                                 name: {type: string, maxLength: 253}
                                 key: {type: string, maxLength: 253}
+                            addresses:
+                              maxItems: 4
+                              type: array
+                              items: {type: string, maxLength: 269}
                             isImporting: {type: boolean}
                             wasReady: {type: boolean}
                             isAborted: {type: boolean}
@@ -2503,7 +2487,7 @@ spec:
                       type: string
                       enum: [Nat]
                     addresses:
-                      description: The `initialAddresses` of its last VM.
+                      description: The `root.current.addresses` of its last VM.
                       maxItems: 4
                       type: array
                       items: {type: string, maxLength: 269}
@@ -2574,6 +2558,11 @@ spec:
                         hasUserData:
                           type: boolean
                           description: True if the snapshot has its user data.
+                        addresses:
+                          description: Its `status.root.current.addresses`.
+                          maxItems: 4
+                          type: array
+                          items: {type: string, maxLength: 269}
                     files:
                       maxItems: 10
                       type: array
@@ -2911,6 +2900,27 @@ spec:
                           maxLength: 64
                           format: date-time
                           description: When the restore began.
+                        lineage:
+                          description: The history of the disks that it replaced.
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              id:
+                                description: "Identifies the period: the VM's UID, or the ID of the restore that began it. If absent, backups are matched to the period by their time."
+                                type: string
+                                maxLength: 253
+                              since:
+                                description: When the period began. Absent if no earlier VM had this UUID.
+                                type: string
+                                maxLength: 64
+                                format: date-time
+                              until:
+                                description: The `takenAt` of the backup from which the next period was restored.
+                                type: string
+                                maxLength: 64
+                                format: date-time
                     earlier:
                       description: The disks that the VM had before its latest restore in place.
                       type: object
@@ -3061,6 +3071,10 @@ spec:
                               properties:
                                 name: {type: string, maxLength: 253}
                                 key: {type: string, maxLength: 253}
+                            addresses:
+                              maxItems: 4
+                              type: array
+                              items: {type: string, maxLength: 269}
                             isImporting: {type: boolean}
                             wasReady: {type: boolean}
                             isAborted: {type: boolean}
@@ -3094,6 +3108,10 @@ spec:
                                       reason: FieldValueInvalid
                                 uuid: {type: string, maxLength: 253}
                                 hasUserData: {type: boolean}
+                                addresses:
+                                  maxItems: 4
+                                  type: array
+                                  items: {type: string, maxLength: 269}
                             files:
                               maxItems: 10
                               type: array
@@ -3157,6 +3175,15 @@ spec:
                             id: {type: string, maxLength: 253}
                             backup: {type: string, maxLength: 253}
                             at: {type: string, maxLength: 64, format: date-time}
+                            lineage:
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  id: {type: string, maxLength: 253}
+                                  since: {type: string, maxLength: 64, format: date-time}
+                                  until: {type: string, maxLength: 64, format: date-time}
                         rootSizeGiB:
                           description: Size of that root disk, rounded up.
                           type: integer

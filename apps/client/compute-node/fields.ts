@@ -92,7 +92,7 @@ function describeDataDisks(vm: ComputeNode): string | undefined {
 function describeExtraCards(vm: ComputeNode): string | undefined {
   const cards = toDefinedCards(vm, vm.status?.placement?.machine).extra?.map(({ attachment = '', address, mac }) => {
     const isMissing = listUnapplied(vm).some((each) => each.attachment === attachment);
-    return joinParts(attachment, address ?? 'DHCP', isMissing && 'not set by the config drive', mac);
+    return joinParts(attachment, address ?? 'DHCP', isMissing && 'not confirmed', mac);
   });
   return cards?.join('; ');
 }

@@ -4,7 +4,7 @@ import { volumeClaimGiBFor, volumeClaimMiBFor } from '../../../core/compute-node
 import { UserFacingError } from '../../../core/errors.ts';
 import { RESTORE_OF_ANNOTATION } from '../../../core/restic/listed.ts';
 import { dataDiskFile, ROOT_FILE } from '../../../core/restic/record.ts';
-import { parseObject } from '../../../core/util/plain-json.ts';
+import { parseObject, unlessEmpty } from '../../../core/util/plain-json.ts';
 import { printable } from '../../../core/util/printable.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../../crds/api.ts';
@@ -88,8 +88,6 @@ export function buildRestoreObjects(snapshot: VmSnapshotStatus, request: Restore
   const claims = [...rootClaims, ...disks.map(({ claim }) => claim)];
   return { vm, claims, isCopy, warnings: listWarnings(request, original, { vm, claims }) };
 }
-
-const unlessEmpty = <T extends object>(value: T): T | undefined => (Object.keys(value).length > 0 ? value : undefined);
 
 function parseManifest({ snapshot, backup }: Context): z.infer<typeof manifestSchema> {
   const result = manifestSchema.safeParse(parseObject(snapshot.vm.manifest));

@@ -4,6 +4,7 @@ import { networkModeOf, rootStorageOf } from '../../../core/compute-node/default
 import { allowsRebuild, buildOf, canImport, currentBuild, idOf } from '../../../core/compute-node/rebuild/source.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
+import { ADDRESS_FIELDS, ADDRESS_IMMUTABLE } from '../../../crds/compute/cards.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { STORAGE_IMMUTABLE } from '../../../crds/compute/default-rules.ts';
 import { NUMA_IMMUTABLE } from '../../../crds/compute/machine.ts';
@@ -83,7 +84,13 @@ function checkVm(live: ComputeNode, { spec: after }: ComputeNode): string[] {
   const minGiB = Math.min(before.root.sizeGiB ?? 0, status?.rootSizeGiB ?? Number.POSITIVE_INFINITY);
   const numas = [before.numa, after.numa];
   const isNumaAllowed = !differs(before.numa, after.numa) || numas.every(({ policy }) => policy !== 'SingleNode');
+  const isAddressChanged = [after.network, ...(after.network.extra ?? [])].some((card, index) => {
+    const old =
+      index === 0 ? before.network : before.network.extra?.find((each) => each.attachment === card.attachment);
+    return old && ADDRESS_FIELDS.some((field) => differs(old[field], card[field]));
+  });
   return [
+    ...(isAddressChanged && status?.placement ? [`spec.network: ${ADDRESS_IMMUTABLE}`] : []),
     ...(isNumaAllowed ? [] : [`spec.numa: ${NUMA_IMMUTABLE}`]),
     ...(isModeAllowed ? [] : ['spec.network.mode: It can change only between Bridge and Nat, with addressing DHCP.']),
     ...(isStorageAllowed ? [] : [`spec.root.storage: ${STORAGE_IMMUTABLE}`]),

@@ -19,5 +19,13 @@ test.each<[string, unknown, string[]]>([
   ['nothing that is not an address', [null, 1, card(MAC, '<b>', '2001:db8::1%text', 5, ['10.0.0.1'])], []],
   ['nothing for an answer of another type', 'text', []],
 ])('returns %s', async (_, answer, expected) => {
-  expect(await queryAddresses(async () => answer, MAC)).toEqual(expected);
+  expect(await queryAddresses(async () => answer, { mac: MAC })).toEqual(expected);
+});
+
+test('an extra card without an address counts as part of a bridge only with allowedMACs', async () => {
+  const answer = [card(MAC, '10.0.0.5'), card('extra'), card('other', '172.17.0.1')];
+  const query = (allowedMACs?: string[]) =>
+    queryAddresses(async () => answer, { mac: MAC, extra: [{ mac: 'extra', allowedMACs }] });
+  expect(await query()).toEqual(['10.0.0.5']);
+  expect(await query(['other'])).toEqual(['10.0.0.5', '172.17.0.1']);
 });

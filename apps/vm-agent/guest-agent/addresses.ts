@@ -2,6 +2,8 @@
 import { isIP } from 'node:net';
 import { type Execute, fieldOf, itemsOf } from './port.ts';
 
+type Card = { mac: string; allowedMACs?: readonly string[] };
+
 /** The status takes no more. */
 const MAX_ADDRESSES = 16;
 const LOOPBACK_OR_LINK_LOCAL = /^(127\.|169\.254\.|::1$|fe[89ab].:)/i;
@@ -17,12 +19,14 @@ const addressesOf = (cards: unknown[]): string[] =>
     .filter(isUsable);
 
 /**
- * Those of the VM's cards, so that the guest's containers do not keep changing the status. A card without any may be
- * part of a bridge, so then all count. IPv4 comes first.
+ * Those of the VM's cards, so that the guest's containers do not keep changing the status. If the first card or one with
+ * `allowedMACs` has none, it may be part of a bridge, so then all count. IPv4 comes first.
  */
-export async function queryAddresses(execute: Execute, ...macs: string[]): Promise<string[]> {
+export async function queryAddresses(execute: Execute, network: Card & { extra?: Card[] }): Promise<string[]> {
   const cards = itemsOf(await execute('guest-network-get-interfaces'));
-  const own = macs.map((mac) => addressesOf(cards.filter((card) => fieldOf(card, 'hardware-address') === mac)));
-  const addresses = [...new Set(own.flatMap((each) => (each.length > 0 ? each : addressesOf(cards))))];
-  return addresses.toSorted((a, b) => isIP(a) - isIP(b)).slice(0, MAX_ADDRESSES);
+  const addresses = [network, ...(network.extra ?? [])].flatMap(({ mac, allowedMACs }, index) => {
+    const own = addressesOf(cards.filter((card) => fieldOf(card, 'hardware-address') === mac));
+    return own.length === 0 && (index === 0 || allowedMACs?.length) ? addressesOf(cards) : own;
+  });
+  return [...new Set(addresses)].toSorted((a, b) => isIP(a) - isIP(b)).slice(0, MAX_ADDRESSES);
 }

@@ -138,8 +138,7 @@ export class GuestAgent {
       await port.requireListener();
       await thawIfFrozen({ execute: port.execute, flag, watch: this.#watch }).catch(unlessRefused);
       await this.#checkClock(execute, resumeCount);
-      const { mac, extra = [] } = definition.network;
-      const guestAddresses = await queryAddresses(execute, mac, ...extra.map((card) => card.mac)).catch(unlessRefused);
+      const guestAddresses = await queryAddresses(execute, definition.network).catch(unlessRefused);
       this.#unansweredVisits = 0;
       this.report = { ...this.report, guestAddresses: guestAddresses ?? [] };
       this.report.sshKeys = sshKeys && (await this.#applyKeys(execute, sshKeys));

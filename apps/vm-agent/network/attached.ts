@@ -48,16 +48,20 @@ export async function releaseAttachedInterface({ slot }: AttachedCard): Promise<
   await runProgram('ip', ['link', 'set', 'dev', name, 'promisc', 'on', 'up']);
 }
 
+/** VRRP and CARP, and HSRP. */
+const VIRTUAL_ROUTER = /^00:00:(5e:00:0[12]|0c:07:ac|0c:9f:f)/;
+
 /**
  * A waiting target receives the broadcasts of the guest that still runs on the source. They would stay queued, and the
- * guest would take them for those of another host with its address. Frames from `allowedMACs` do come in, because a
- * standby router hears the active one from the address that they share.
+ * guest would take them for those of another host with its address. Frames from a virtual router's address do come in,
+ * because a standby router hears the active one from the address that they share.
  */
 export const attachedRules = ({ slot, mac, allowedMACs = [] }: AttachedCard): string =>
   replaceTableOf(slot, [
     `chain inbound {
       type filter hook ingress device ${attachedInterface(slot)} priority 0; policy drop;
-      ether saddr != ${mac} fwd to ${tapDevice(slot)}
+      ${[mac, ...allowedMACs.filter((each) => !VIRTUAL_ROUTER.test(each))].map((source) => `ether saddr ${source} drop`).join('\n')}
+      fwd to ${tapDevice(slot)}
     }`,
     `chain outbound {
       type filter hook ingress device ${tapDevice(slot)} priority 0; policy drop;

@@ -5,12 +5,12 @@
  * accept only the pod's. These rules leave the interface as it is, and translate the MAC address in both directions.
  * They keep no connection state, and pass TSO frames on unsegmented.
  */
-import { AGENT_PORTS, arpReplyRule, DHCP_RULE, HAS_HEADER, replaceTable, TCP_OR_UDP } from './nftables.ts';
+import { AGENT_PORTS, arpReplyRule, DHCP_RULE, HAS_HEADER, replaceTableOf, TCP_OR_UDP } from './nftables.ts';
 import type { PodInterface } from './pod-interface.ts';
 import { TAP_DEVICE } from './tap.ts';
 
 export const bridgeRules = (pod: PodInterface, guestMac: string): string =>
-  replaceTable(inboundChain(pod, guestMac), outboundChain(pod, guestMac));
+  replaceTableOf(0, [inboundChain(pod, guestMac), outboundChain(pod, guestMac)]);
 
 /** An accepted frame goes to the pod's own network stack, which ignores a rewritten destination MAC address. */
 const inboundChain = ({ name, mac, addresses }: PodInterface, guestMac: string): string => `

@@ -9,6 +9,7 @@ import {
   PRIVATE_NETWORK,
   PROBE_ADDRESS,
   privateAddresses,
+  type Route,
   UNSPECIFIED_ADDRESS,
   withPreferredDefault,
 } from './addresses.ts';
@@ -70,20 +71,19 @@ async function readAttachedCard(card: AttachedCard): Promise<ExtraInterface> {
   const mtu = await readAttachedMtu(card);
   const [address, length] = card.address?.split('/') ?? [];
   if (address === undefined) return { slot, mac, mtu, addressing: 'DHCP' };
-  const routes = gateway === undefined ? [] : [{ destination: UNSPECIFIED_ADDRESS, prefixLength: 0, gateway }];
+  const routes: Route[] = gateway ? [{ destination: UNSPECIFIED_ADDRESS, prefixLength: 0, gateway }] : [];
+  if (gateway !== undefined && length === '32') routes.unshift({ destination: gateway, prefixLength: 32 });
   const addresses = { address, prefixLength: Number(length), mtu, routes, nameservers, searchDomains: [] };
   return { slot, mac, mtu, addressing: 'Static', addresses };
 }
 
-const tapOptions = (slot: number): string[] => [
+export const tapOptions = (slot: number): string[] => [
   'tap',
   `ifname=${tapDevice(slot)}`,
   'script=no',
   'downscript=no',
   'vnet_hdr=on',
 ];
-
-export const TAP_NETDEV: readonly string[] = tapOptions(0);
 
 function tapNetdev(runDirectory: string, slot: number): string[] {
   // scripts/launcher.sh creates the file if it can open /dev/vhost-net.

@@ -4,7 +4,7 @@
  * TCP or UDP checksum, whether that is complete, left to offload, or in the first of several fragments.
  */
 import { addressBytes, PRIVATE_NETWORK, type Route, subnetOf } from './addresses.ts';
-import { AGENT_PORTS, arpReplyRule, DHCP_RULE, HAS_HEADER, replaceTable, TCP_OR_UDP } from './nftables.ts';
+import { AGENT_PORTS, arpReplyRule, DHCP_RULE, HAS_HEADER, replaceTableOf, TCP_OR_UDP } from './nftables.ts';
 import type { PodInterface } from './pod-interface.ts';
 import { DHCP_SERVER_ADDRESS, NAT_GATEWAY_MAC, TAP_DEVICE } from './tap.ts';
 
@@ -26,7 +26,7 @@ const QUOTED = {
 const SCRATCH = '@ll,48,16';
 
 export const natRules = (pod: PodInterface, guestMac: string): string =>
-  replaceTable(inboundChain(pod, guestMac), outboundChain(pod, guestMac));
+  replaceTableOf(0, [inboundChain(pod, guestMac), outboundChain(pod, guestMac)]);
 
 /** An accepted frame goes to the pod's own network stack, which does all ARP on this side. */
 const inboundChain = ({ name, addresses: { address } }: PodInterface, guestMac: string): string => `

@@ -26,8 +26,6 @@ export function replaceTableOf(slot: number, chains: string[]): string {
 `;
 }
 
-export const replaceTable = (...chains: string[]): string => replaceTableOf(0, chains);
-
 /**
  * Delivers the guest's DHCP requests to the agent. A renewal comes from the guest's address and is sent to the gateway,
  * so the kernel would discard it as it is.

@@ -1,4 +1,6 @@
 /** The privileged part of the modes with a TAP device. It runs in an init container, as root with NET_ADMIN. */
+
+import { MAC } from '../../../core/compute-node/disk-owner.ts';
 import { VM_USER } from '../../../core/compute-node/pod/layout.ts';
 import { probeOfAgent } from '../../../core/compute-node/pod/probes.ts';
 import type { VmDefinition } from '../../../core/compute-node/protocol.ts';
@@ -19,8 +21,6 @@ import { readPodInterface } from './pod-interface.ts';
 import { setUpProbeRules } from './probe-rules.ts';
 import { runProgram } from './run-program.ts';
 import { DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, tapDevice } from './tap.ts';
-
-const MAC = /^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/;
 
 /** Creates the TAP devices and connects them to the pod's interfaces. It may run again, even while the guest runs. */
 export async function setUpNetwork(definition: Pick<VmDefinition, 'network' | 'readinessProbe'>): Promise<void> {

@@ -282,7 +282,9 @@ describe('removal', () => {
       sim.bucket.push(snapshot);
       addBackup(`db-${day}`, { ...toCompletedStatus(snapshot), startedAt: sim.now }, { [SCHEDULE_LABEL]: 'nightly' });
     }
-    expect(sim.run().succeed().task?.maintenance?.protect.toSorted()).toEqual(days.map(snapshotId));
+    const { protect, ownRetention } = sim.run().succeed().task!.maintenance!;
+    expect(protect.toSorted()).toEqual(days.map(snapshotId));
+    expect(ownRetention?.ofOtherDisks?.toSorted()).toEqual(days.slice(0, -1).map((day) => snapshotId(day).slice(0, 8)));
   });
 
   test('retention spares the backup of a recovery that waits for room', () => {

@@ -138,6 +138,7 @@ export const describeRetention = (repository: Repository, observation: Repositor
   rules: listRetention(withoutForeign(repository, observation)),
   clusterUids: [localClusterOf(observation) ?? [], listTakenOver(repository)].flat(),
   foreign: [...listForeign(repository, observation)].map(shortId),
+  ofOtherDisks: listOfOtherDisks(withoutForeign(repository, observation).backups).map(shortId),
 });
 
 /** Changes with each new backup of a schedule, with its `keep` and with a takeover, but not when retention has removed backups. */

@@ -120,6 +120,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
           name: vm.metadata.name,
           uuid,
           mac,
+          addresses: vm.status?.root?.current.addresses,
           manifest: toManifest(vm),
           claims,
           dataDiskFiles: files.length > 0 ? files : undefined,

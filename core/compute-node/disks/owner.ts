@@ -25,6 +25,6 @@ export function originOf(vm: ComputeNode): DiskOrigin {
     image: usesExistingDisk(vm) ? found.image : (imageIdOf(currentBuild(vm)) ?? identifyImage(vm.spec.image)),
     period: activeRestore(vm) === undefined ? lineageOf(vm)[0]?.id : undefined,
     networkMode: networkModeOf(vm) === 'Nat' ? 'Nat' : undefined,
-    addresses: vm.status?.initialAddresses,
+    addresses: currentBuild(vm).addresses,
   };
 }

@@ -75,7 +75,7 @@ test('a new VM does not take a disk whose guest has another static address', () 
   const vm = vmWith(undefined, { network: { mode: 'Attached', attachment: 'lan', address: '203.0.113.9/24' } });
   const diskWith = (address: string) => [kept('a', {}, { addresses: [`lan=${address}`] })];
   expect(chooseKeptDisk(vm, diskWith('203.0.113.9'))).toMatchObject({ name: 'a' });
-  expect(chooseKeptDisk(vm, diskWith('203.0.113.8'))).toEqual(asks('another address than spec.network.address'));
+  expect(chooseKeptDisk(vm, diskWith('203.0.113.8'))).toEqual(asks('another address than spec.network'));
 });
 
 test('a new VM waits for a report that is due, and does not take the disk of another UUID', () => {
@@ -147,4 +147,9 @@ test('a disk that is taken back is never imported again, and is erased only once
   expect(lineageOf(vm)).toMatchObject([{ id: 'earlier' }]);
   expect(recordSshKeys(vm).revision).toBe(1);
   expect([chooseDiskOutcome(vm, {}), chooseDiskOutcome(onDisk('Releasing'), {})]).toEqual(['Deleted', 'Existing']);
+});
+
+test("a VM with root.disk is related to that disk's backups, but does not descend from them", () => {
+  const vm = { ...vmWith(undefined, { root: { disk: 'a' } }), status: { diskOrigin: { period: 'earlier' } } };
+  expect(lineageOf(vm)).toMatchObject([{ id: vm.metadata.uid }, { id: 'earlier', until: '1970-01-01T00:00:00Z' }]);
 });

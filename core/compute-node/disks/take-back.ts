@@ -106,7 +106,7 @@ function explainDifference(vm: ComputeNode, { disk }: EarlierDisk): string | und
   if ((requestedStorageOf(vm) ?? storage) !== storage) return `has the storage ${storage}, unlike spec.root`;
   if ((vm.spec.root.storageClassName ?? disk?.storageClass) !== disk?.storageClass)
     return 'has another StorageClass than spec.root.storageClassName';
-  if (hasOtherAddress(vm, disk?.owner?.addresses)) return 'has a guest with another address than spec.network.address';
+  if (hasOtherAddress(vm, disk?.owner?.addresses)) return 'has a guest with another address than spec.network';
   return (vm.spec.uuid ?? uuid) === uuid ? undefined : 'has another UUID than spec.uuid';
 }
 

@@ -78,9 +78,10 @@ function prepareFit(
     const disks =
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
-      findAddressConflict(vm, cluster, others) ??
       resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined, keptDisk: input.keptDisk });
     if ('reason' in disks) return disks;
+    const conflict = findAddressConflict(vm, cluster.uid, others, disks.owner?.addresses);
+    if (conflict !== undefined) return conflict;
     if (vm.status?.placement === undefined && !chooseRootStorage(vm, disks.root, cluster.storage.hasDefaultClass()))
       return { reason: 'ClaimsUnknown', message: CLASSES_UNKNOWN };
     return { vm, policy, migration, request, wholeRequest, disks, reservations: reservationsIn(cluster.uid) };

@@ -15,6 +15,7 @@ import { planVm } from '../plan.ts';
 import { applyCommand } from '../power.ts';
 import { pendingCarry } from '../restore/carry.ts';
 import { toRestoredStatus, toUndoneStatus } from '../restore/in-place.ts';
+import { lineageOf } from '../restore/lineage.ts';
 import { findKeptDisk, toRebuiltStatus } from './exchange.ts';
 import { markReady, recordRoot, settleRoot } from './record.ts';
 import { applyAbort, applyRetry, followRebuild, rebuildForRequest, undoesRebuild } from './request.ts';
@@ -204,4 +205,25 @@ test('a spent disk is erased also after a drain has moved it, but not once anoth
     false,
     false,
   ]);
+});
+
+test('a new root disk gets the addresses of the cards, and an abort returns to those of the old disk', () => {
+  const { placement } = FIRST.status;
+  const extraCards = [{ slot: 1, attachment: 'lan', address: '203.0.113.9/24' }];
+  const before = update(FIRST, { placement: { ...placement, machine: { vcpus: 1, memoryMiB: 128, extraCards } } });
+  const rebuilt = rebuild(before, 'b');
+  const back = exchange(abort(rebuilt), 'unused');
+  expect([before, rebuilt, back].map((vm) => originOf(vm).addresses)).toEqual([
+    undefined,
+    ['lan=203.0.113.9'],
+    undefined,
+  ]);
+});
+
+test('a rebuild keeps the lineage, so the earlier backups expire as usual', () => {
+  const once = rebuild(FIRST, 'b');
+  expect(lineageOf(once)).toEqual(lineageOf(FIRST));
+  const rootCopy = { id: 'copy', backup: 'db-1', at: NOW };
+  const copied = update(once, { recovery: { ...once.status.recovery!, rootCopy } });
+  expect(lineageOf(rebuild(copied, 'c'))).toEqual(lineageOf(copied));
 });

@@ -6,17 +6,18 @@ import type { Build, PreviousDisk, RootStatus } from '../../../crds/compute/rebu
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import { pendingCarry } from '../restore/carry.ts';
+import { recordInitialAddresses } from '../static-addresses.ts';
 import { allowsRebuild, buildOf, currentBuild, idOf, imageIdOf } from './source.ts';
 
 /** Returns the new `status.root`. */
 export function recordRoot(vm: ComputeNode): RootStatus | undefined {
   const { root, placement, diskOrigin, bootCount, recovery } = vm.status ?? {};
   if (placement === undefined) return undefined;
-  const wanted = buildOf(vm.spec);
+  const [wanted, addresses] = [buildOf(vm.spec), recordInitialAddresses(vm)];
   if (root === undefined) {
     const imageId = allowsRebuild(vm) && vm.spec.image?.backup === undefined ? diskOrigin?.image : undefined;
     const isOther = imageId !== undefined && imageId !== imageIdOf(wanted);
-    const current = isOther ? { ...wanted, image: undefined, imageId } : wanted;
+    const current = { ...wanted, ...(isOther && { image: undefined, imageId }), addresses };
     return { current, firstId: idOf(current) };
   }
   // A disk from a backup counts as one of the first image that a manifest names, so that applying that replaces nothing.
@@ -25,6 +26,7 @@ export function recordRoot(vm: ComputeNode): RootStatus | undefined {
   const current: Build = {
     ...root.current,
     ...(followsSpec && { image: wanted.image, imageId: undefined }),
+    addresses,
     isImporting: bootCount === recovery?.earlierBoots ? root.current.isImporting : undefined,
   };
   return {
@@ -67,10 +69,13 @@ export function settleRoot(vm: ComputeNode): RootStatus | undefined {
 export function restoreRoot(vm: ComputeNode, backup: ComputeNodeBackup | undefined): RootStatus | undefined {
   // A disk that has the only current copy of the data disks is not given up.
   const root = pendingCarry(vm) ? vm.status?.root : settleRoot(vm);
-  if (root?.previous === undefined && !currentBuild(vm).isImporting) return root;
-  const saved = buildOf(fieldsOf(parseObject(backup?.status?.snapshot?.vm?.manifest)?.spec));
+  const recorded = backup?.status?.snapshot?.vm;
+  if (root?.previous === undefined && !currentBuild(vm).isImporting)
+    return root && recorded ? { ...root, current: { ...root.current, addresses: recorded.addresses } } : root;
+  const saved = buildOf(fieldsOf(parseObject(recorded?.manifest)?.spec));
   // A backup in a claim has no manifest.
   const isOlder = Date.parse(backup?.metadata.creationTimestamp ?? '') < Date.parse(root?.previous?.replacedAt ?? '');
-  const { image, imageId } = saved.image ? saved : isOlder ? root!.previous!.build : currentBuild(vm);
-  return root && { ...root, current: { image, imageId, userDataSecretRef: root.current.userDataSecretRef } };
+  const build = isOlder ? root!.previous!.build : currentBuild(vm);
+  const [{ image, imageId }, { addresses }] = [saved.image ? saved : build, recorded ?? build];
+  return root && { ...root, current: { image, imageId, addresses, userDataSecretRef: root.current.userDataSecretRef } };
 }

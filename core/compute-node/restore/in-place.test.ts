@@ -16,7 +16,7 @@ import { bypassesScheduler } from '../migration/steps.ts';
 import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
 import { applyRestoreCommand, explainSecondRestore, toRestoredStatus, toUndoneStatus } from './in-place.ts';
-import { lineageOf } from './lineage.ts';
+import { lineageOf, listAncestors } from './lineage.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { listPendingDisks, listPlacedDisks } from './record.ts';
 import { applyRecoverCommand, nextEarlierDisksStep } from './recover.ts';
@@ -207,4 +207,20 @@ test('an undo is refused if the file that it would carry back is lost', () => {
   expect(apply({ ...changes, status }, UNDO)).toMatchObject({ recovery: { cause: 'Undo' } });
   const wiped = { ...status, dataDiskFiles: undefined };
   expect(apply({ ...changes, status: wiped, agent: MISSING }, UNDO)).toContain('has lost spec.dataDisks[cache]');
+});
+
+test('disks from a backup in a claim are related to the earlier backups, but do not descend from them', () => {
+  const before = completed(restored(scenario(WITH_DATA).vm, 'first'));
+  const after = restored(before, 'second', { ...BACKUP, spec: { ...BACKUP.spec, repository: undefined } });
+  expect(lineageOf(after).map(({ id }) => id)).toEqual(['second', ...lineageOf(before).map(({ id }) => id)]);
+  const earlier = [repositoryBackup(2, [], { uuid: 'u', lineage: lineageOf(before) })];
+  expect([before, after].map((vm) => listAncestors(vm, earlier))).toEqual([earlier, []]);
+});
+
+test('a root disk has the static addresses of its backup, and an undo brings back the earlier ones', () => {
+  const root = { current: { addresses: ['lan=203.0.113.9'] }, firstId: '' };
+  const backup = repositoryBackup(1, [], { uuid: 'u', addresses: ['lan=203.0.113.8'] });
+  const vm = restored(scenario({ status: { root } }).vm, 'first', backup);
+  expect(vm.status.root?.current.addresses).toEqual(['lan=203.0.113.8']);
+  expect(undone(vm).status.root).toEqual(root);
 });

@@ -22,6 +22,7 @@ import { isImporting } from '../rebuild/source.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { pendingCarry, withCarry } from './carry.ts';
 import { adviseUndo, describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
+import { lineageOf } from './lineage.ts';
 import { checkBackup, describeLoss, listMissingDataDisks } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
 import { beginRestore, bytesOf, includesDisk, listPlacedDisks } from './record.ts';
@@ -201,7 +202,7 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
       powerSequence: onOtherDisks(vm).sequence,
       backup: backup.metadata.name,
       rootCopy: isInClaim
-        ? { id: identity.instanceId, backup: backup.metadata.name, at: identity.placedAt }
+        ? { id: identity.instanceId, backup: backup.metadata.name, at: identity.placedAt, lineage: lineageOf(base) }
         : undefined,
       ignoredNodeName: recovery?.ignoredNodeName,
       earlier: withCarry(

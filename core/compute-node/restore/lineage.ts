@@ -10,16 +10,20 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import { isOfPeriodByTime, unknownLineage } from '../backup/old-formats.ts';
 import { tookDiskBack } from '../disks/disk.ts';
 
+/** The related periods end before any backup, so no recovery uses them. They tell retention that the disks are not new. */
+const withRelated = (own: DiskPeriod, related: DiskPeriod[] = []): DiskPeriod[] =>
+  [own, ...related.map((period) => ({ ...period, until: '1970-01-01T00:00:00Z' }))].slice(0, MAX_LINEAGE);
+
 /** Newest first. A migration changes neither the VM's UID nor `status.restore`, so it begins no period. */
 export function lineageOf(vm: ComputeNode): DiskPeriod[] {
   const { metadata, status } = vm;
-  // A disk that is taken back continues the period of its earlier VM.
-  const period = tookDiskBack(vm) ? status?.diskOrigin?.period : undefined;
-  const { restore, uuid, recovery } = status ?? {};
+  const { restore, uuid, recovery: { rootCopy } = {}, diskOrigin: { period } = {} } = status ?? {};
   // A backup in a claim records no history.
-  if (recovery?.rootCopy !== undefined) return [{ id: recovery.rootCopy.id, since: recovery.rootCopy.at }];
-  if (restore === undefined)
-    return [{ id: period ?? metadata.uid, since: uuid === metadata.uid ? undefined : metadata.creationTimestamp }];
+  if (rootCopy !== undefined) return withRelated({ id: rootCopy.id, since: rootCopy.at }, rootCopy.lineage);
+  const own = { id: metadata.uid, since: uuid === metadata.uid ? undefined : metadata.creationTimestamp };
+  // A disk that is taken back continues the period of its earlier VM.
+  if (restore === undefined && tookDiskBack(vm)) return [{ ...own, id: period ?? own.id }];
+  if (restore === undefined) return withRelated(own, period === undefined ? [] : [{ ...own, id: period }]);
   const { id, takenAt, completedAt, lineage = unknownLineage(takenAt) } = restore;
   return completedAt === undefined ? lineage : [{ id, since: completedAt }, ...lineage].slice(0, MAX_LINEAGE);
 }

@@ -22,8 +22,8 @@ export function beginRestore(id: string, backup: ComputeNodeBackup, known: DiskP
   const { metadata, spec, status } = backup;
   if (spec.repository === undefined || status?.snapshot?.vm === undefined) return undefined;
   const { id: snapshot, takenAt, files } = status.snapshot;
-  const { vm } = status.snapshot;
-  const source = { namespace: vm.namespace, name: vm.name, uuid: vm.uuid, hasUserData: vm.hasUserData };
+  const { namespace, name, uuid, hasUserData, addresses } = status.snapshot.vm;
+  const source = { namespace, name, uuid, hasUserData, addresses };
   const lineage = lineageUpTo(backup, known);
   return { id, backup: metadata.name, repository: spec.repository, snapshot, takenAt, source, files, lineage };
 }

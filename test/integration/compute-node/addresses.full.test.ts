@@ -47,6 +47,11 @@ test('one of two VMs gets an address, keeps it while it is stopped, and frees it
   });
   expect(await plane.whenStatus('second', refusal)).not.toHaveProperty('placement');
 
+  await applyVm('mistyped', ATTACHED);
+  await plane.whenStatus('mistyped', refusal);
+  await applyVm('mistyped', { network: { ...ATTACHED.network, address: '203.0.113.10/24' } });
+  await plane.whenStatus('mistyped', { phase: 'Running', address: '203.0.113.10' });
+
   await applyVm('running', {});
   await plane.kubectl('delete', 'computenode/first');
   await plane.whenStatus('second', HAS_ADDRESS);
@@ -62,5 +67,5 @@ test('a card that is added later comes with a restart, and the status says that 
     ...withCondition('AddressNotApplied', '198.51.100.9 on storage'),
   });
   expect(await plane.kubectl('get', 'pod', podName, '-o=jsonpath={.metadata.annotations}')).toContain('attached1');
-  expect(await plane.holdfast('get', 'vm/running')).toMatch(/More cards: +storage, 198.51.100.9\/24, not set by/);
+  expect(await plane.holdfast('get', 'vm/running')).toMatch(/More cards: +storage, 198.51.100.9\/24, not confirmed/);
 });

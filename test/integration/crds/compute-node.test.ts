@@ -85,7 +85,6 @@ const ATTACHED = { mode: 'Attached', attachment: 'lan' };
 test.each([
   ['addressing', {}, { addressing: 'Static' }],
   ['attachment', ATTACHED, { attachment: 'other' }],
-  ['address', ATTACHED, { address: '203.0.113.9/24' }],
   ['mac', {}, { mac: '02:00:00:00:00:01' }],
   ['ports', { ports: [{ port: 22 }] }, { ports: [{ port: 22, protocol: 'UDP' }] }],
   ['podAnnotations', { podAnnotations: { a: 'b' } }, { podAnnotations: null }],
@@ -93,7 +92,7 @@ test.each([
   expectRejection(await edit({ network }, { network: patch }), `spec.network.${field}`, 'is immutable');
 });
 
-test('extra cards can come and go, and get other allowedMACs, but no other address', async () => {
+test('extra cards can come and go, and get other allowedMACs, but no other address once the VM is placed', async () => {
   const [backup, storage] = [
     { attachment: 'backup' },
     { attachment: 'storage', address: '198.51.100.0/31', gateway: '198.51.100.1' },
@@ -109,7 +108,18 @@ test('extra cards can come and go, and get other allowedMACs, but no other addre
   };
   expect(await edit(before, { network })).toMatchObject({ status: 200 });
   const moved = { network: { extra: [{ ...storage, address: '198.51.100.9/24' }] } };
-  expectRejection(await edit(before, moved), 'spec.network.extra[0].address', 'is immutable');
+  expect(await edit(before, { network }, PLACED_BY_0_9)).toMatchObject({ status: 200 });
+  for (const patch of [moved, { network: { address: '203.0.113.9/24' } }]) {
+    expect(await edit(before, patch)).toMatchObject({ status: 200 });
+    expectRejection(await edit(before, patch, PLACED_BY_0_9), 'spec.network', 'immutable once the VM is placed');
+  }
+});
+
+test.each([
+  ['empty lists', { mode: 'Nat', allowedMACs: [], nameservers: [], extra: [{ attachment: 'lan', nameservers: [] }] }],
+  ['a /32 with a gateway', { ...ATTACHED, address: '203.0.113.9/32', gateway: '198.51.100.1' }],
+])('a network can have %s', async (_, network) => {
+  expect(await edit({ network }, { powerState: 'Stopped' })).toMatchObject({ status: 200 });
 });
 
 test('the disk bus and the network card have no default, and can be set and removed', async () => {

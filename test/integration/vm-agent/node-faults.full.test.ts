@@ -3,7 +3,7 @@ import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { GRACE_PERIOD_EXCEEDED, OUT_OF_MEMORY, POWER_LOST } from '../../../core/compute-node/interruption-causes.ts';
-import { ATTACHED_INTERFACE } from '../../../core/compute-node/pod-network.ts';
+import { attachedInterface } from '../../../core/compute-node/pod-network.ts';
 import { Namespaces } from '../../../tools/devstack/real-nodes/namespaces.ts';
 import { run } from '../../../tools/devstack/run.ts';
 import { releaseOf } from '../../replay/releases.ts';
@@ -105,7 +105,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a container that has lost vhost
     const sandbox = new Namespaces(join(pod.root, 'enter'));
     onTestFinished(() => sandbox.close());
     await sandbox.open();
-    await sandbox.shell(`ip link add ${ATTACHED_INTERFACE} type veth peer lan`);
+    await sandbox.shell(`ip link add ${attachedInterface(0)} type veth peer lan`);
     pod.sandbox = { pid: sandbox.pid, address: '127.0.0.1' };
     await boot(version, '[ ! -e /dev/vhost-net ] || mount -o bind,nodev /dev/vhost-net /dev/vhost-net', pod);
     // As if the launcher had been able to open the device when it started.

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { QmpClient } from '../../../apps/vm-agent/qemu/qmp.ts';
-import { AGENT_PORT, ATTACHED_INTERFACE } from '../../../core/compute-node/pod-network.ts';
+import { AGENT_PORT, attachedInterface } from '../../../core/compute-node/pod-network.ts';
 import type { NetworkModel } from '../../../crds/compute/machine.ts';
 import type { Namespaces } from '../../../tools/devstack/real-nodes/namespaces.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -29,7 +29,7 @@ describeWith([...TEST_POD_PREREQUISITES, LAN_PREREQUISITE], 'Attached mode', () 
     expect(link).toContain(`inet ${LAN.guest}/24`);
     expect(link).toContain(`mtu ${LAN.mtu}`);
     expect(await pod.node.shell(`ip neighbor show ${LAN.guest}`)).toContain(GUEST_MAC);
-    expect(await pod.sandbox.shell(`ip address show ${ATTACHED_INTERFACE}`)).not.toContain('inet');
+    expect(await pod.sandbox.shell(`ip address show ${attachedInterface(0)}`)).not.toContain('inet');
     expect(await httpGet(pod.sandbox, 'http://files')).toBe('files');
     expect(await httpGet(pod.node, `${POD_ADDRESS}:${AGENT_PORT}`)).toBe('agent');
   });

@@ -12,7 +12,7 @@ import { messageOf } from '../../../agent-common/failure.ts';
 import { PRIVATE_NETWORK } from '../../network/addresses.ts';
 import { bridgeRules } from '../../network/bridge-rules.ts';
 import { networkArguments, newCard } from '../../network/card.ts';
-import { TAP_NETDEV } from '../../network/guest-network.ts';
+import { tapOptions } from '../../network/guest-network.ts';
 import { readPodInterface } from '../../network/pod-interface.ts';
 import { connectTap } from '../../network/setup.ts';
 import { TAP_DEVICE } from '../../network/tap.ts';
@@ -69,7 +69,7 @@ export async function writeCheck(directory: string, accelerator: NodeReport['acc
   writeArguments('user.arguments', ['user', 'ipv6=off', 'restrict=on', `net=${PRIVATE_NETWORK.subnet}/24`]);
   try {
     await setUpBridge();
-    writeArguments('bridge.arguments', TAP_NETDEV);
+    writeArguments('bridge.arguments', tapOptions(0));
   } catch (error) {
     writeFileSync(join(directory, BRIDGE_ERROR_FILE), messageOf(error));
   }

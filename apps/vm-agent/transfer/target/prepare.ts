@@ -90,16 +90,16 @@ async function guestArguments(
 ): Promise<string[]> {
   const { directories, definition, accelerator, machine } = context;
   const { hardware } = live;
-  const { vcpus, memoryMiB, mtu, copiesScreenToSerial } = hardware;
+  const { vcpus, memoryMiB, copiesScreenToSerial } = hardware;
   if (hardware.accelerator !== accelerator)
     throw mismatch('CpuMismatch', `The guest runs with ${hardware.accelerator}, but the target has ${accelerator}`);
   if (vcpus !== definition.vcpus || memoryMiB > definition.memoryMiB)
     throw mismatch('MachineMismatch', `The target's pod is not sized for ${vcpus} vCPUs and ${memoryMiB} MiB`);
   const network = await machine.openNetwork(definition);
-  if (network.mtu < mtu)
-    throw mismatch('NetworkMismatch', `The guest has an MTU of ${mtu}, but the target only ${network.mtu}`);
-  for (const card of hardware.extraCards ?? []) {
-    const here = network.extra.find(({ slot, mac }) => slot === card.slot && mac === card.mac)?.mtu;
+  for (const card of [{ ...hardware, slot: 0 }, ...(hardware.extraCards ?? [])]) {
+    const here = (
+      card.slot === 0 ? network : network.extra.find(({ slot, mac }) => slot === card.slot && mac === card.mac)
+    )?.mtu;
     const problem = `The card ${card.mac} has an MTU of ${card.mtu}, but the target ${here ? `only ${here}` : 'lacks its network'}`;
     if ((here ?? 0) < card.mtu) throw mismatch('NetworkMismatch', problem);
   }

@@ -69,7 +69,6 @@ status:
   lastCommand: { time: "2026-01-01T00:00:00.000Z", sequence: 2, refusal: The VM is stopped }
   podName: vm-database-c4f1a2b3
   guestAddresses: [192.0.2.15]
-  initialAddresses: [storage=198.51.100.9]
   sshKeys: { current: [AAAA], applied: [AAAA], removed: [AAAB], revision: 1, recovery: 1, users: [debian] }
   unendedFreeze: "2026-01-01T02:00:00Z"
   bootCount: 2
@@ -87,6 +86,7 @@ status:
         proxy: http://proxy.example:3128
         empty: false
       imageId: 5c7b9d
+      addresses: [storage=198.51.100.9]
       userDataSecretRef: { name: database-setup, key: userdata }
       isImporting: true
       wasReady: true
@@ -224,7 +224,14 @@ status:
     repository: offsite
     snapshot: abababababababababababababababababababababababababababababababab
     takenAt: "2026-01-01T00:00:00Z"
-    source: { namespace: default, name: db, uuid: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13, hasUserData: true }
+    source:
+      {
+        namespace: default,
+        name: db,
+        uuid: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13,
+        hasUserData: true,
+        addresses: [storage=198.51.100.9],
+      }
     files: [{ name: root.qcow2, virtualBytes: 21474836480 }]
     lineage: [{ id: c4f1a2b3, since: "2025-12-01T00:00:00Z", until: "2026-01-01T00:00:00Z" }]
     userDataFor: c4f1a2b3
@@ -250,7 +257,13 @@ status:
     earlierBoots: 1
     ignoredNodeName: node-3
     replacedClaims: [{ name: db-data, replacement: vm-db-c4f1a2b3-data }]
-    rootCopy: &copy { id: c4f1a2b3, backup: monday, at: "2026-01-01T00:00:00Z" }
+    rootCopy:
+      &copy {
+        id: c4f1a2b3,
+        backup: monday,
+        at: "2026-01-01T00:00:00Z",
+        lineage: [{ id: b2, since: "2025-12-01T00:00:00Z", until: "2026-01-01T00:00:00Z" }],
+      }
     earlier:
       rootCopy: *copy
       placement: *placement

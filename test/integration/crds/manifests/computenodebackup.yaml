@@ -82,6 +82,7 @@ status:
       dataDiskFiles: [data]
       skippedDataDisks: [cache]
       hasUserData: true
+      addresses: [storage=198.51.100.9]
       clusterUid: east-uid
       lineage:
         - { id: database-uid, since: "2026-01-01T12:00:00Z" }
