@@ -87,6 +87,12 @@ const specShape = z.object({
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
   cd: z.boolean().optional().describe('For `start` and `restart`: boots from the CD of `spec.cdrom`, this one time.'),
+  untested: z
+    .boolean()
+    .optional()
+    .describe(
+      "For a Release's `restart`: no stage has passed with the root disk, so it does not displace the kept one.",
+    ),
   node: objectName
     .optional()
     .describe('For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node.'),
@@ -249,6 +255,7 @@ const specSchema = withRules(specShape as z.ZodType<CommandSpec, CommandSpec>, [
       [verb === 'audit', target.kind === 'Namespace'].every((is) => is === (audit !== undefined)),
   },
   onlyForVerbs('cd', ['start', 'restart']),
+  onlyForVerbs('untested', ['restart']),
   onlyForVerbs('node', ['migrate', 'recover']),
   onlyForVerbs('restart', ['migrate']),
   onlyForVerbs('backup', ['recover', 'restore']),

@@ -94,9 +94,9 @@ export const COMMAND_ROUTES: Readonly<Record<CommandSpec['target']['kind'], Comm
   },
   ComputeNode: {
     workflowId: computeNodeId,
-    toInput({ spec: { user, reason, mode, gracePeriodSeconds, cd, node, restart, force, backup } }) {
+    toInput({ spec: { user, reason, mode, gracePeriodSeconds, cd, untested, node, restart, force, backup } }) {
       // The CRD allows only the fields that belong to the verb.
-      return { mode, gracePeriodSeconds, cd, node, restart, force, backup, by: user, reason };
+      return { mode, gracePeriodSeconds, cd, untested, node, restart, force, backup, by: user, reason };
     },
     async deliver(channel, key, verb) {
       const result = await channel.send<PowerCommandResult>(computeNodeId(key));

@@ -110,7 +110,7 @@ function apply(ports: VmPorts, vm: ComputeNode, command: VmCommand): Applied {
   if (command.name !== 'recover' && !isMigrationCommand(command) && !isRestoreCommand(command)) {
     const power = applyCommand(vm, command, ports.nowMs());
     if (typeof power === 'string') return power;
-    const change = rebuildForRequest(vm, power);
+    const change = rebuildForRequest(vm, power, command.untested);
     if (typeof change === 'string') return refuseRebuild(vm, change);
     return { change: { ...change, power }, sequence: power.sequence };
   }

@@ -11,6 +11,8 @@ export interface PowerCommandInput {
   gracePeriodSeconds?: number;
   /** Only `start` and `restart`: that one boot puts the CD first. */
   cd?: boolean;
+  /** Only from a Release: no stage has passed with the root disk that a rebuild would replace. */
+  untested?: boolean;
   by?: string;
   reason?: string;
 }
@@ -107,7 +109,7 @@ const MAX_TEXT_LENGTH = 200;
 export function parsePowerCommandInput(value: unknown): PowerCommandInput | string {
   if (value === undefined || value === null) return {};
   if (typeof value !== 'object' || Array.isArray(value)) return 'The input must be an object such as {"mode":"Hard"}';
-  const { mode, gracePeriodSeconds, cd, by, reason, ...rest } = value as Record<string, unknown>;
+  const { mode, gracePeriodSeconds, cd, untested, by, reason, ...rest } = value as Record<string, unknown>;
   const [unknown] = Object.keys(rest);
   if (unknown !== undefined)
     return `Unknown field "${toText(unknown)}": use mode, gracePeriodSeconds, cd, by or reason`;
@@ -115,7 +117,8 @@ export function parsePowerCommandInput(value: unknown): PowerCommandInput | stri
   if (gracePeriodSeconds !== undefined && !isGracePeriod(gracePeriodSeconds))
     return `gracePeriodSeconds must be a whole number from 0 to ${MAX_GRACE_SECONDS}`;
   if (cd !== undefined && typeof cd !== 'boolean') return 'cd must be true or false';
-  return { mode, gracePeriodSeconds, cd, by: toText(by), reason: toText(reason) };
+  if (untested !== undefined && typeof untested !== 'boolean') return 'untested must be true or false';
+  return { mode, gracePeriodSeconds, cd, untested, by: toText(by), reason: toText(reason) };
 }
 
 /** Like `parsePowerCommandInput`. */

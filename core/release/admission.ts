@@ -15,6 +15,7 @@ import {
 } from './draft.ts';
 import { listResumable, resumeMembers } from './member-steps.ts';
 import { finishWithdrawal, sortEmptyFirst, toSlot, withdrawAdmissions } from './occupied-members.ts';
+import { restartOf } from './rebuilds.ts';
 import { isRecorded } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -27,11 +28,8 @@ const isAdmissible = (draft: Draft, member: Member): boolean =>
 export const listAdmissible = (draft: Draft, { members }: StageDraft): Member[] =>
   members.filter((member) => isAdmissible(draft, member));
 
-const admissionOf = (member: Member, notAfterMs?: number): Order => ({
-  member,
-  verb: member.kind === 'ComputeNode' ? 'restart' : 'admit',
-  notAfterMs,
-});
+const admissionOf = (draft: Draft, member: Member, notAfterMs?: number): Order =>
+  member.kind === 'ComputeNode' ? restartOf(draft, member, notAfterMs) : { member, verb: 'admit', notAfterMs };
 
 /**
  * A slot is stored before its Command is created, and kept until the member is seen to be done. Counting only the members
@@ -103,7 +101,7 @@ export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], no
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);
   const leaving = new Set(draft.status.admitted.flatMap(({ member, withdrawing }) => (withdrawing ? member : [])));
   for (const member of [...waiting.filter((each) => updating.has(each) && !leaving.has(each.id)), ...next])
-    draft.orders.push(admissionOf(member, notAfterMs));
+    draft.orders.push(admissionOf(draft, member, notAfterMs));
   withdrawAdmissions(draft, stage.members, waiting, updating.size <= limit);
 }
 

@@ -24,7 +24,7 @@ import { planDraft, type ReleasePlan } from './planner.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
 import { acceptEdits, isEdited, isUndoingUnfinished, unmarkReleased } from './revisions.ts';
 import { listRecords } from './status.ts';
-import { commandFor, describeSkipped, listMembers } from './text.ts';
+import { commandFor, describeSkipped, hasVms, listMembers } from './text.ts';
 
 export interface ReleaseCommand {
   /** Unique for each signal or update. */
@@ -57,7 +57,8 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   const { by, commandUid, reason } = command.input;
   const done = HANDLERS[command.verb]({ ...situation, stage: before.wait.stage ?? situation.stage });
   if (done === undefined) {
-    const text = `${NOTHING_TO_DO[command.verb]}. ${describeWait(before.wait)}`;
+    const rollback = command.verb === 'abort' && !hasVms(draft.stages) ? ' or use holdfast rollback' : '';
+    const text = `${NOTHING_TO_DO[command.verb]}${rollback}. ${describeWait(before.wait)}`;
     return { rejection: text, mayChange: before.wait.isUndecided };
   }
   // The first plan only tells what the release waits for. The slots that it has filled were never stored.
@@ -108,7 +109,7 @@ const NOTHING_TO_DO: Record<RolloutCommand, string> = {
   resume: 'Nothing to resume',
   skip: 'Nothing to skip',
   retry: 'Nothing to retry now',
-  abort: 'Nothing to abort: to undo a stage that has passed, revert the commit or use holdfast rollback',
+  abort: 'Nothing to abort: to undo a stage that has passed, revert the commit',
   promote: 'Nothing to promote',
 };
 

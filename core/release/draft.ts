@@ -52,6 +52,8 @@ export interface Order {
   notAfterMs?: number;
   /** For `admit`: takes the admission back. */
   withdraw?: true;
+  /** For `restart`: see the field of a Command. */
+  untested?: true;
   /** No stage waits for it. */
   isLate?: boolean;
 }
@@ -238,9 +240,10 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
     // An abort has undone the stage already.
     superseded: phase === 'Passed' ? undefined : began && !abort?.delivered ? version : superseded,
   }));
-  const revisions = old.revisions?.map(({ member, revision, released, previous, rebuild, earlier = [] }) => {
-    const others = [...(completionTime ? [] : earlier), revision ?? []].flat().filter((each) => each !== released);
-    return { member, released, previous, rebuild, earlier: [...new Set(others)].slice(-MAX_EARLIER_REVISIONS) };
+  const revisions = old.revisions?.map(({ member, revision, released, previous, rebuild, testedDisk, ...record }) => {
+    const others = [completionTime ? [] : (record.earlier ?? []), revision ?? []].flat();
+    const earlier = [...new Set(others.filter((each) => each !== released))].slice(-MAX_EARLIER_REVISIONS);
+    return { member, released, previous, rebuild, testedDisk, earlier };
   });
   return {
     stages,

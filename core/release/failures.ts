@@ -15,7 +15,7 @@ import {
 } from './draft.ts';
 import { waitsForMatches } from './matches.ts';
 import { finishedAtMs } from './member-commands.ts';
-import { canUndoStage, hasOpenRebuild, listQueuedReturns, listVmsOut, servesNewDisk } from './rebuilds.ts';
+import { canUndoStage, hasOpenRebuild, listQueuedReturns, listVmsOut, restartOf, servesNewDisk } from './rebuilds.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { commandFor, hintAtOtherVersion, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -159,7 +159,7 @@ export function abortLastFirst(draft: Draft, open: Member[]): StageDraft | undef
   const last = draft.stages.findLast(isReturning);
   const earlier = draft.stages.slice(0, last?.index ?? 0).flatMap(({ allMembers }) => allMembers);
   const held = new Set(earlier.filter((member) => begun.has(member)));
-  const queued = new Set(draft.stages.flatMap((stage) => listQueuedReturns(stage, open)));
+  const queued = new Set(draft.stages.flatMap((stage) => listQueuedReturns(draft, stage, open)));
   for (const member of open)
     if (!(held.has(member) || queued.has(member))) draft.orders.push({ member, verb: 'abort' });
   return held.size > 0 ? last : undefined;
@@ -194,8 +194,8 @@ export function retryMembers(draft: Draft): Wait | undefined {
     if (member?.state !== 'Failed' && member?.hadFailed !== true) return false;
     const command = member.lastCommand?.metadata.uid === afterCommand ? undefined : member.lastCommand;
     if (command && draft.nowMs > finishedAtMs(command) + RETRY_GRACE_MS) return false;
-    const verb = member.kind === 'ComputeNode' && !member.isAborted ? 'restart' : 'retry';
-    if (command === undefined) draft.orders.push({ member, verb });
+    const isRestart = member.kind === 'ComputeNode' && !member.isAborted;
+    if (command === undefined) draft.orders.push(isRestart ? restartOf(draft, member) : { member, verb: 'retry' });
     retrying.push(member);
     return true;
   });

@@ -56,7 +56,7 @@ function planBatch(orders: Order[], sender: Sender): MemberCommand[] {
 }
 
 function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberCommand {
-  const { member, verb, withdraw, notAfterMs = Number.POSITIVE_INFINITY } = order;
+  const { member, verb, withdraw, untested, notAfterMs = Number.POSITIVE_INFINITY } = order;
   const revision = revisionOf(order);
   const identity = [
     release,
@@ -79,6 +79,7 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
       revision,
       ...(verb === 'resume' && { step: stepOf(order) }),
       ...(withdraw && { withdraw }),
+      ...(untested && { untested }),
       reason,
       notAfter,
     },

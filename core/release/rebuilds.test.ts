@@ -110,3 +110,28 @@ test('a resize of VMs without a probe completes, as untested', () => {
   const pool = poolOf({}, {}, NAMES).commit('2', { image: '1', size: 2 }).boot().boot().boot().boot();
   expect(pool.release.message).toBe('Version 2 has passed all stages. It is untested in stage a, b.');
 });
+
+test('after a second bad version, an abort returns to the image that has passed', () => {
+  const pool = poolOf(HOOK).commit('2').boot();
+  pool.release.finishHook('Failed');
+  pool.commit('3').boot().release.send('abort');
+  expect(pool.boot().disks).toBe('1 1 1 1');
+});
+
+test('a fix that keeps the image reaches a VM that is not ready after its rebuild', () => {
+  const pool = poolOf({}).commit('2').boot('failed').commit('3', { image: '2', size: 2 });
+  expect(pool.boot().boot().boot().boot().release.position).toBe('- ReleaseCompleted');
+});
+
+test('a rejected abort does not recommend holdfast rollback for VMs', () => {
+  expect(poolOf({}).release.send('abort')).toMatch(/Nothing to abort: .* revert the commit\. /);
+});
+
+test('a hook that succeeded under 0.9.0 has tested the VMs of a paused stage', () => {
+  const pool = poolOf({ ...HOOK, pause: {} }, {}, NAMES)
+    .commit('2')
+    .boot();
+  delete pool.release.finishHook('Successful').status.stages![0]!.hookPassed;
+  pool.release.send('resume');
+  expect(listPhases(pool)?.[0]).toBe('Passed');
+});

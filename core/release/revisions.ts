@@ -96,13 +96,17 @@ function recordMember(draft: Draft, member: Member): void {
 /** Call it again when the stage passes, which ends the rebuilds that have succeeded. */
 export function recordRebuilds(draft: Draft, { allMembers, status }: StageDraft): void {
   for (const member of allMembers) {
-    const { rebuild: stored, unreadySince: since } = draft.records.get(member.id) ?? {};
+    if (member.kind !== 'ComputeNode') continue;
+    const stored: Partial<MemberRecord> = draft.records.get(member.id) ?? {};
     // A VM does not record when its import ended.
-    const unreadySince = member.deadline && 'afterMs' in member.deadline ? (since ?? timeOf(draft)) : undefined;
+    const unreadySince = member.deadline?.afterMs === undefined ? undefined : (stored.unreadySince ?? timeOf(draft));
+    const overdueSince = member.isOverdue ? (stored.overdueSince ?? timeOf(draft)) : undefined;
     const isDue = member.rebuild === 'pending' || member.rebuild === 'rebuilding';
     const isOver = !isDue && member.state === 'Current' && status.phase === 'Passed';
-    const rebuild = isDue && isRecorded(draft, member) ? hashSource(member) : isOver ? undefined : stored;
-    if (rebuild !== stored || unreadySince !== since) updateRecord(draft, member.id, { rebuild, unreadySince });
+    const rebuild = isDue && isRecorded(draft, member) ? hashSource(member) : isOver ? undefined : stored.rebuild;
+    const fields = { rebuild, testedDisk: rebuild && (stored.testedDisk ?? member.disk), unreadySince, overdueSince };
+    if (Object.entries(fields).some(([key, value]) => stored[key as keyof typeof fields] !== value))
+      updateRecord(draft, member.id, fields);
   }
 }
 

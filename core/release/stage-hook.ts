@@ -52,12 +52,13 @@ const findRun = ({ hookRuns }: Draft, { status }: StageDraft): HookRun | undefin
 /** Stores the result in the stage's status, where it outlasts the HookRun. */
 export function recordHookResult(draft: Draft, stage: StageDraft): void {
   const { status } = stage;
-  if (status.phase !== 'Hook') return;
   const run = findRun(draft, stage);
   const phase = run?.status?.phase ?? 'Pending';
+  // Also in the pause, which 0.9.0 began without this field.
+  if (phase === 'Successful') status.hookPassed = true;
+  if (status.phase !== 'Hook') return;
   if (phase === 'Successful' || hookOf(draft, stage) === undefined) {
     status.phase = 'Pause';
-    if (phase === 'Successful') status.hookPassed = true;
     delete status.hookFailure;
     if (status.interrupted) reopenStage(stage);
     return;

@@ -38,12 +38,14 @@ export function commandFor(draft: Draft, command: RolloutCommand, waitingFor?: R
   return `\`${boundCommand(command, draft.release, position)}\``;
 }
 
+/** `holdfast rollback` cannot restore the spec of a VM. */
+export const hasVms = (stages: Draft['stages']): boolean =>
+  stages.some(({ members }) => members.some(({ kind }) => kind === 'ComputeNode'));
+
 /** The ways on from a version that someone has rejected. None of them ships it. */
 export function hintAtOtherVersion({ release, status, stages }: Draft): string {
   const canGoBack = !status.rollback && status.history?.some(({ outcome }) => outcome === 'Completed');
-  // `holdfast rollback` cannot restore the spec of a VM.
-  if (canGoBack && stages.some(({ members }) => members.some(({ kind }) => kind === 'ComputeNode')))
-    return 'set a new spec.version, or revert this one in your manifests';
+  if (canGoBack && hasVms(stages)) return 'set a new spec.version, or revert this one in your manifests';
   const rollback = boundCommand('rollback', release, { revision: release.spec.version });
   return `set a new spec.version${canGoBack ? `, or take this one back everywhere with \`${rollback}\`` : ''}`;
 }

@@ -79,6 +79,8 @@ export interface Judgment {
   isAborted: boolean;
   /** Set only for a VM with `onImageChange: Rebuild`. */
   rebuild?: RebuildState;
+  /** Identifies the image and user data of that VM's root disk. */
+  disk?: string;
   /** A VM that is ready as soon as qemu runs. */
   lacksProbe?: boolean;
   /** It has worlds that older versions must stay away from. With `newer`, some are known to have a newer revision. */
@@ -89,8 +91,9 @@ export interface Judgment {
   cause?: string;
   /** The message of its verdict, if that is a failure. It may still be `Updating`. */
   trouble?: string;
-  /** When an `Updating` VM counts as failed. `afterMs` counts from its record's `unreadySince`. A workload reports its own. */
-  deadline?: { cause: string } & ({ atMs: number } | { afterMs: number });
+  /** When an `Updating` VM is overdue: the later of `atMs`, and `afterMs` from its record's `unreadySince`. */
+  deadline?: { cause: string; atMs?: number; afterMs?: number };
+  isOverdue?: true;
   /** It has nothing to do until players leave, whether or not it is admitted. */
   waitsForPlayers?: boolean;
   /** Some of its pods have its template. Set only for a game workload, as is `sequence`. */

@@ -106,8 +106,10 @@ it('remembers a failure while a later edit is not observed', () => {
 it('fails a VM that is not ready ten minutes after its grace period', () => {
   const vm = aVm([down(0)], { reason: 'GuestNotReady' }, DONE, { terminationGracePeriodSeconds: 60 });
   const member = judgeVm(vm, APPLIED) as Member;
-  expect(applyDeadline(member, CREATED_MS + 660_000).state).toBe('Updating');
-  expect(applyDeadline(member, CREATED_MS + 661_000)).toMatchObject({
+  expect(applyDeadline(member, CREATED_MS + 660_000).isOverdue).toBeUndefined();
+  expect(applyDeadline(member, CREATED_MS + 661_000).isOverdue).toBe(true);
+  const status = { revisions: [{ member: member.id, overdueSince: at(661) }] };
+  expect(applyDeadline(member, CREATED_MS + 691_000, status)).toMatchObject({
     state: 'Failed',
     cause: 'not ready after its restart: GuestNotReady',
   });
@@ -139,8 +141,27 @@ it('counts the deadline of a rebuilt VM from the end of its import', () => {
   const member = { id: 'db', ...judgeVm(aRebuiltVm([down(0)], { reason: 'GuestNotReady' }), APPLIED) } as Member;
   const status = { revisions: [{ member: 'db', unreadySince: at(5000) }] };
   expect(applyDeadline(member, CREATED_MS + 5_000_000).state).toBe('Updating');
-  expect(applyDeadline(member, CREATED_MS + 5_029_000, status).state).toBe('Updating');
-  expect(applyDeadline(member, CREATED_MS + 5_030_000, status).state).toBe('Failed');
+  expect(applyDeadline(member, CREATED_MS + 5_029_000, status).isOverdue).toBeUndefined();
+  expect(applyDeadline(member, CREATED_MS + 5_030_000, status).isOverdue).toBe(true);
+});
+
+it('lets the status of a VM catch up after an outage that is longer than its deadline', () => {
+  const member = { id: 'db', ...judgeVm(aRebuiltVm([down(0)], { reason: 'GuestNotReady' }), APPLIED) } as Member;
+  const stateAt = (seconds: number, overdueSince?: string) =>
+    applyDeadline(member, CREATED_MS + seconds * 1000, {
+      revisions: [{ member: 'db', unreadySince: at(2), overdueSince }],
+    }).state;
+  expect([stateAt(9000), stateAt(9029, at(9000)), stateAt(9030, at(9000))]).toEqual(['Updating', 'Updating', 'Failed']);
+});
+
+it.each(['Running', 'Failed'])('gives a rebuilt VM that is %s new time with a retry', (phase) => {
+  const vm = aRebuiltVm([down(-200)], { phase });
+  vm.status!.placement!.placedAt = at(-100);
+  Object.assign(vm.status!.power!, REQUESTED, { observedSequence: 1 });
+  const member = { id: 'db', ...judgeVm(vm, APPLIED) } as Member;
+  const status = { revisions: [{ member: 'db', unreadySince: at(-99), overdueSince: at(-69) }] };
+  expect(applyDeadline(member, CREATED_MS + 29_000, status).state).toBe('Updating');
+  expect(applyDeadline(member, CREATED_MS + 3_600_000, status).state).toBe('Failed');
 });
 
 it('does not take a VM for current before its condition shows a due rebuild', () => {

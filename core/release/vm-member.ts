@@ -6,7 +6,7 @@ import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
 import { hashMachines, listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { activeMigration } from '../compute-node/migration/record.ts';
-import { allowsRebuild } from '../compute-node/rebuild/source.ts';
+import { allowsRebuild, currentBuild, idOf } from '../compute-node/rebuild/source.ts';
 import { type RebuildState, rebuildStateOf } from '../compute-node/rebuild/state.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { Judgment, Member } from './types.ts';
@@ -15,6 +15,9 @@ type Verdict = Pick<Judgment, 'state' | 'cause' | 'deadline'>;
 
 /** The default progress deadline of a Deployment. */
 const DEFAULT_DEADLINE_SECONDS = 600;
+
+/** After an outage of Holdfast, a VM's status can be as old as the outage. This is its time to catch up. */
+const REFRESH_MS = 30_000;
 
 /** These take as long as the disk is large, and fail by themselves if they stall. A containerDisk is pulled without a reason. */
 const BUSY_REASONS: readonly string[] = ['', 'Recovering', 'CopyingDataDisks', 'ImportingImage'];
@@ -25,6 +28,7 @@ const conditionOf = ({ status }: ComputeNode, type: string): Condition | undefin
   findCondition(status?.conditions, type);
 const isReady = (vm: ComputeNode): boolean => conditionOf(vm, 'Ready')?.status === 'True';
 const transitionMs = (condition: Condition | undefined): number => Date.parse(condition?.lastTransitionTime ?? '');
+const placedAtMs = ({ status }: ComputeNode): number => Date.parse(status?.placement?.placedAt ?? '');
 const describePhase = ({ status }: ComputeNode): string => status?.reason ?? status?.phase ?? 'Pending';
 
 /** A guest can also power itself off. */
@@ -50,11 +54,13 @@ export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judg
     isAvailable: isOff(vm) || isReady(vm),
     isAborted: rebuild === 'returning' || rebuild === 'aborted',
     rebuild,
+    disk: rebuild && idOf(currentBuild(vm)),
     lacksProbe: vm.spec.readinessProbe === undefined,
   };
-  const exchange = rebuild && judgeRebuild(vm, rebuild);
-  if (exchange !== undefined) return { ...base, ...exchange };
   const restart = lastCommand?.spec.verb === 'restart' ? judgeRestart(vm, lastCommand) : undefined;
+  const isRetrying = restart?.state === 'Updating' && createdAtMs(lastCommand!) > placedAtMs(vm);
+  const exchange = rebuild && judgeRebuild(vm, rebuild, isRetrying ? restart : undefined);
+  if (exchange !== undefined) return { ...base, ...exchange };
   if (restart?.state === 'Updating' || vm.status?.observedGeneration === generation)
     return { ...base, ...(restart ?? judgeChange(vm)) };
   const cause = vm.status?.power === undefined ? describePhase(vm) : undefined;
@@ -65,28 +71,32 @@ export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judg
 export function applyDeadline(member: Member, nowMs: number, { revisions }: ReleaseStatus = {}): Member {
   const { id, deadline } = member;
   if (deadline === undefined) return member;
-  const sinceMs = (): number => Date.parse(revisions?.find((each) => each.member === id)?.unreadySince ?? '');
-  const atMs = 'atMs' in deadline ? deadline.atMs : sinceMs() + deadline.afterMs;
-  return nowMs >= atMs ? { ...member, state: 'Failed', cause: deadline.cause } : member;
+  const { unreadySince = '', overdueSince = '' } = revisions?.find((each) => each.member === id) ?? {};
+  const { atMs = 0, afterMs, cause } = deadline;
+  const isOverdue = nowMs >= atMs && (afterMs === undefined || nowMs >= Date.parse(unreadySince) + afterMs);
+  if (!isOverdue) return member;
+  return { ...member, isOverdue, ...(nowMs >= Date.parse(overdueSince) + REFRESH_MS && { state: 'Failed', cause }) };
 }
 
 /**
  * An exchange of the root disk lasts until the guest is ready, whoever began it, and even if the spec is reverted meanwhile.
- * The next VM must wait for it.
+ * The next VM must wait for it. `retry` is the verdict on a restart that was sent since.
  */
-function judgeRebuild(vm: ComputeNode, rebuild: RebuildState): Verdict | undefined {
-  const { phase, reason = '', power, recovery, placement } = vm.status ?? {};
+function judgeRebuild(vm: ComputeNode, rebuild: RebuildState, retry: Verdict | undefined): Verdict | undefined {
+  const { phase, reason = '', power, recovery } = vm.status ?? {};
   const isFilling = rebuild === 'rebuilding' || rebuild === 'returning';
-  const isDownSinceThen =
-    !isReady(vm) && transitionMs(conditionOf(vm, 'Ready')) <= Date.parse(placement?.placedAt ?? '');
-  const isBooting = recovery?.cause === 'Rebuild' && rebuild !== 'pending' && isDownSinceThen;
+  const isDownSinceThen = !isReady(vm) && transitionMs(conditionOf(vm, 'Ready')) <= placedAtMs(vm);
   const isAborted = rebuild === 'returning' || rebuild === 'aborted';
+  const required = conditionOf(vm, 'RestartRequired');
+  // A later change may be the fix without which the guest never gets ready.
+  const isChanged = !isAborted && required?.reason === 'SpecChanged' && transitionMs(required) >= placedAtMs(vm);
+  const isBooting = recovery?.cause === 'Rebuild' && rebuild !== 'pending' && !isChanged && isDownSinceThen;
   if (power?.state === 'Stopped' || !(isFilling || isBooting))
     return isAborted ? { state: 'Failed', cause: 'its image was aborted' } : undefined;
   const cause = `not ready after its ${isAborted ? 'abort' : 'rebuild'}: ${describePhase(vm)}`;
-  if (phase === 'Failed') return { state: 'Failed', cause };
+  if (phase === 'Failed') return retry ?? { state: 'Failed', cause };
   const isBusy = isFilling && (phase === 'Stopping' || (phase === 'Provisioning' && BUSY_REASONS.includes(reason)));
-  return { state: 'Updating', deadline: isBusy ? undefined : { afterMs: deadlineMsOf(vm), cause } };
+  return { state: 'Updating', deadline: isBusy ? undefined : { ...retry?.deadline, afterMs: deadlineMsOf(vm), cause } };
 }
 
 /**

@@ -34,6 +34,7 @@ const buildSchema = z.object({
     .describe('The static addresses of its first boot, as `attachment=address`, or with `~` if that is not certain.'),
   isImporting: flag.describe('True from a rebuild until the first boot.'),
   wasReady: flag.describe('True once the guest has been ready on it.'),
+  isUntested: flag.describe('True if a Release replaces it although no stage has passed with it.'),
   isAborted: flag.describe('True if an abort has taken the VM off it.'),
 });
 

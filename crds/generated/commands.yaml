@@ -128,6 +128,10 @@ spec:
                   message: The field cd applies only to a ComputeNode, with the verb start or restart.
                   reason: FieldValueInvalid
                   fieldPath: .cd
+                - rule: "!has(self.untested) || self.verb in [\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field untested applies only to a ComputeNode, with the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .untested
                 - rule: "!has(self.node) || self.verb in [\"migrate\",\"recover\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
@@ -231,6 +235,9 @@ spec:
                   format: int32
                 cd:
                   description: "For `start` and `restart`: boots from the CD of `spec.cdrom`, this one time."
+                  type: boolean
+                untested:
+                  description: "For a Release's `restart`: no stage has passed with the root disk, so it does not displace the kept one."
                   type: boolean
                 node:
                   description: "For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node."

@@ -1379,6 +1379,9 @@ spec:
                         wasReady:
                           description: True once the guest has been ready on it.
                           type: boolean
+                        isUntested:
+                          description: True if a Release replaces it although no stage has passed with it.
+                          type: boolean
                         isAborted:
                           description: True if an abort has taken the VM off it.
                           type: boolean
@@ -1414,6 +1417,7 @@ spec:
                               items: {type: string, maxLength: 269}
                             isImporting: {type: boolean}
                             wasReady: {type: boolean}
+                            isUntested: {type: boolean}
                             isAborted: {type: boolean}
                         node:
                           type: string
@@ -3077,6 +3081,7 @@ spec:
                               items: {type: string, maxLength: 269}
                             isImporting: {type: boolean}
                             wasReady: {type: boolean}
+                            isUntested: {type: boolean}
                             isAborted: {type: boolean}
                         isOfRebuild:
                           description: True if a rebuild or its abort has replaced it.

@@ -579,6 +579,15 @@ spec:
                         description: Identifies a VM's new image and user data, while an abort can take them back.
                         type: string
                         maxLength: 64
+                      testedDisk:
+                        description: Identifies those that it had before, until a stage passes with others.
+                        type: string
+                        maxLength: 64
+                      overdueSince:
+                        description: When a VM was first seen to have missed its deadline.
+                        type: string
+                        maxLength: 64
+                        format: date-time
                       unreadySince:
                         description: Since when a VM has its root disk, or is stuck, and is not ready.
                         type: string

@@ -89,6 +89,8 @@ const memberRecordSchema = z.object({
   released: word.optional().describe('Its revision in the last version that completed.'),
   previous: word.optional().describe('The revision that `released` replaced. Absent if that change was a rollback.'),
   rebuild: word.optional().describe("Identifies a VM's new image and user data, while an abort can take them back."),
+  testedDisk: word.optional().describe('Identifies those that it had before, until a stage passes with others.'),
+  overdueSince: timestamp.optional().describe('When a VM was first seen to have missed its deadline.'),
   unreadySince: timestamp.optional().describe('Since when a VM has its root disk, or is stuck, and is not ready.'),
   reverted: z
     .object({

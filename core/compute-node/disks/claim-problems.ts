@@ -37,9 +37,10 @@ export function findMountProblem(vm: ComputeNode, placement: Placement, pod: Pod
     sandbox?.status === 'False' && nowMs - Date.parse(sandbox.lastTransitionTime ?? '') > MOUNT_GRACE_MS;
   const disks = [rootDiskOf(vm, placement), ...(placement.machine?.dataDisks ?? [])];
   const names = disks.flatMap(({ claimName }) => claimName ?? []);
-  if (!isOverdue || names.length === 0) return undefined;
+  if (!isOverdue) return undefined;
+  const volumes = names.length === 0 ? 'its volumes' : `PersistentVolumeClaim ${names.join(' or ')}`;
   return {
     reason: 'WaitingForVolumes',
-    message: `Node ${placement.node} has not started the pod, and may be unable to mount PersistentVolumeClaim ${names.join(' or ')}. See the events of pod ${pod.metadata.name}`,
+    message: `Node ${placement.node} has not started the pod, and may be unable to mount ${volumes}. See the events of pod ${pod.metadata.name}`,
   };
 }

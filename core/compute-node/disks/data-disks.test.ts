@@ -88,6 +88,11 @@ test('a claim that has no volume, or that the node does not mount, is named', ()
   expect(condition('NeedsAttention')?.reason).toBe('WaitingForVolumes');
 });
 
+test('a pod without claims whose volumes do not mount needs attention too', () => {
+  const { vm, instance } = scenario(waiting('PodReadyToStartContainers', LONG_AGO));
+  expect(planVm(vm, instance, OPTIONS).status.reason).toBe('WaitingForVolumes');
+});
+
 function move(changes: MigrationChanges, ...otherDisks: object[]) {
   const { vm, instance } = migratingVm({ ...changes, ...withDisk({ isShared: true }) });
   const { peer } = vm.status.migration!;

@@ -94,7 +94,9 @@ export function toRebuiltStatus(vm: PlacedVm, kept: EarlierDisks | undefined, id
 function leaveDisk(vm: PlacedVm, base: PlacedVm, kept: EarlierDisks | undefined, identity: Identity): Status {
   const { placement, root, bootCount, recovery, sshKeys } = base.status;
   const files = listPlacedDisks(base).filter(({ isBesideRoot }) => isBesideRoot);
-  const build = { ...root!.current, isAborted: root!.abortedId === idOf(root!.current) || undefined };
+  const { isUntested, ...current } = root!.current;
+  const isAborted = root!.abortedId === idOf(current) || undefined;
+  const build = { ...current, ...(isUntested && { wasReady: undefined }), isAborted };
   const left = { ...recordDisks(base, files, identity.placedAt), build, isOfRebuild: true };
   const earlier = hasNoDiskYet(base) ? undefined : withCarry(base, left);
   if (kept !== undefined) {

@@ -40,7 +40,7 @@ const FIRST = update(placedBefore, planVm(placedBefore, instance, OPTIONS).statu
 function send(vm: PlacedVm, command: Omit<PowerCommand, 'atMs'>): PlacedVm {
   const power = applyCommand(vm, { ...command, atMs: OPTIONS.nowMs + vm.status.power.sequence }, OPTIONS.nowMs);
   if (typeof power === 'string') throw new Error(power);
-  return update(update(vm, rebuildForRequest(vm, power)), { power });
+  return update(update(vm, rebuildForRequest(vm, power, command.untested)), { power });
 }
 
 const exchange = (vm: PlacedVm, instanceId: string): PlacedVm =>
@@ -119,6 +119,15 @@ test('fixing forward keeps the last good disk, until a later one has been ready'
     previous: { instanceId: 'disk-d' },
     spentDisks: ['i', 'disk-c', 'disk-b'],
   });
+});
+
+test('a disk that was ready, but is untested, does not displace the last good one, even after a failed import', () => {
+  const leave = (vm: PlacedVm, image: string): PlacedVm =>
+    exchange(send(withImage(vm, image), { name: 'restart', untested: true }), `disk-${image}`);
+  const importing = leave(rebuild(FIRST, 'b'), 'c');
+  const firstImport = exchange(send(withImage(FIRST, 'b'), { name: 'restart' }), 'disk-b');
+  for (const vm of [importing, leave(importing, 'd'), leave(firstImport, 'c')])
+    expect(exchange(abort(boot(vm)), 'unused').status.placement.instanceId).toBe('i');
 });
 
 test('an abort returns, and declines the image until a retry or an edit', () => {

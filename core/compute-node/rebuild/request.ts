@@ -19,7 +19,7 @@ import { isStoppingForRebuild, needsOtherDisk, rebuildStateOf, wantedBuild } fro
 type Result = ComputeNodeStatus | string;
 
 /** Takes the VM from before the request `power`, which must come from a command or the spec. */
-export function rebuildForRequest(vm: ComputeNode, power: Power): Result {
+export function rebuildForRequest(vm: ComputeNode, power: Power, isUntested?: boolean): Result {
   const { power: before, phase, placement } = vm.status ?? {};
   if (before === undefined || power.sequence === before.sequence || power.state !== 'Running') return {};
   const hasFailed = phase === 'Failed' || phase === 'Lost';
@@ -29,11 +29,11 @@ export function rebuildForRequest(vm: ComputeNode, power: Power): Result {
     ? !restart.cd && restart.fallback === 'Hard'
     : before.state === 'Stopped' || phase === 'Stopped' || hasFailed;
   const isDue = needsOtherDisk(vm) || (allowsRebuild(vm) && isImporting(vm) && hasFailed);
-  return boots && isDue && placement?.state === 'Bound' ? begin(vm) : {};
+  return boots && isDue && placement?.state === 'Bound' ? begin(vm, isUntested) : {};
 }
 
 /** The step that follows checks the rest while the guest still runs, and otherwise cancels the rebuild. */
-function begin(stored: ComputeNode): Result {
+function begin(stored: ComputeNode, isUntested?: boolean): Result {
   if (!isPlaced(stored) || isTerminating(stored) || pointsAtAnotherVmsDisk(stored)) return 'The VM has no disk to keep';
   const vm = stored as PlacedVm;
   const { placement, recovery: last, root } = vm.status;
@@ -50,7 +50,8 @@ function begin(stored: ComputeNode): Result {
     lastCommandAt: last?.lastCommandAt ?? NO_COMMAND_YET,
   };
   const summary = { ...RECOVERING, message: describeShutdown(recovery), stepError: undefined };
-  return { recovery, root: root && { ...root, returnsTo: undefined }, ...summary };
+  const marked = root && { ...root, current: { ...root.current, isUntested }, returnsTo: undefined };
+  return { recovery, root: marked, ...summary };
 }
 
 export const findRebuildObstacle = (vm: PlacedVm, instance: Instance): string | undefined =>

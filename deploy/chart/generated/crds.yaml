@@ -8362,6 +8362,9 @@ spec:
                         wasReady:
                           description: True once the guest has been ready on it.
                           type: boolean
+                        isUntested:
+                          description: True if a Release replaces it although no stage has passed with it.
+                          type: boolean
                         isAborted:
                           description: True if an abort has taken the VM off it.
                           type: boolean
@@ -8426,6 +8429,8 @@ spec:
                             isImporting:
                               type: boolean
                             wasReady:
+                              type: boolean
+                            isUntested:
                               type: boolean
                             isAborted:
                               type: boolean
@@ -11100,6 +11105,8 @@ spec:
                             isImporting:
                               type: boolean
                             wasReady:
+                              type: boolean
+                            isUntested:
                               type: boolean
                             isAborted:
                               type: boolean
@@ -13972,6 +13979,10 @@ spec:
                   message: The field cd applies only to a ComputeNode, with the verb start or restart.
                   reason: FieldValueInvalid
                   fieldPath: .cd
+                - rule: "!has(self.untested) || self.verb in [\"restart\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
+                  message: The field untested applies only to a ComputeNode, with the verb restart.
+                  reason: FieldValueInvalid
+                  fieldPath: .untested
                 - rule: "!has(self.node) || self.verb in [\"migrate\",\"recover\"] && !(self.verb == 'restart' && self.target.kind in [\"GameDeployment\",\"GameStatefulSet\",\"PlayerGuard\"])"
                   message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
@@ -14104,6 +14115,9 @@ spec:
                   format: int32
                 cd:
                   description: "For `start` and `restart`: boots from the CD of `spec.cdrom`, this one time."
+                  type: boolean
+                untested:
+                  description: "For a Release's `restart`: no stage has passed with the root disk, so it does not displace the kept one."
                   type: boolean
                 node:
                   description: "For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node."
@@ -14910,6 +14924,15 @@ spec:
                         description: Identifies a VM's new image and user data, while an abort can take them back.
                         type: string
                         maxLength: 64
+                      testedDisk:
+                        description: Identifies those that it had before, until a stage passes with others.
+                        type: string
+                        maxLength: 64
+                      overdueSince:
+                        description: When a VM was first seen to have missed its deadline.
+                        type: string
+                        maxLength: 64
+                        format: date-time
                       unreadySince:
                         description: Since when a VM has its root disk, or is stuck, and is not ready.
                         type: string

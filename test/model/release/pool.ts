@@ -1,9 +1,12 @@
 /** A pool of simulated VMs around the real planner. It checks each Command against what the VMs ran and when. */
 import assert from 'node:assert/strict';
+import { buildOf, idOf } from '../../../core/compute-node/rebuild/source.ts';
 import type { RebuildState } from '../../../core/compute-node/rebuild/state.ts';
 import type { Member } from '../../../core/release/types.ts';
+import { judgeVm } from '../../../core/release/vm-member.ts';
 import type { ReleaseSpec } from '../../../crds/release/release.ts';
 import { ReleaseScenario } from '../../support/fixtures/release.ts';
+import { LONG_AGO, NOW, scenario } from '../../support/fixtures/vm-scenario.ts';
 
 export interface Template {
   image: string;
@@ -15,8 +18,14 @@ interface Vm {
   running: Template;
   /** The image of the kept root disk. */
   previous?: string;
+  /** The guest has been ready on its root disk. */
+  wasReady: boolean;
+  /** The images that it began with, or with which its stage has passed. */
+  passed: Set<string>;
   declined?: string;
   guest: 'ready' | 'booting' | 'failed';
+  /** It has failed after it was ready. */
+  hasCrashed?: boolean;
   /** It is getting another root disk. */
   isFilling?: boolean;
   /** Its stage has passed while it was ready on this root disk. */
@@ -34,11 +43,33 @@ function rebuildOf({ spec, running, declined, isFilling, previous }: Vm): Rebuil
   return isFilling ? 'rebuilding' : previous === undefined ? 'none' : 'rebuilt';
 }
 
-function stateOf(vm: Vm): Member['state'] {
-  if (vm.guest === 'booting') return 'Updating';
-  if (vm.declined === vm.spec.image) return 'Failed';
-  if (hash(vm.spec) !== hash(vm.running)) return 'Waiting';
-  return vm.guest === 'failed' ? 'Failed' : 'Current';
+const states = new Map<string, Member['state']>();
+
+/** The real judgment of a ComputeNode in this situation. */
+function stateOf({ spec, running, declined, guest, isFilling = false, hasCrashed = false }: Vm): Member['state'] {
+  const [isAborted, isOnImage] = [declined === spec.image, spec.image === running.image];
+  const isChanged = spec.size !== running.size || !(isOnImage || isAborted);
+  const key = [isAborted, isOnImage, isChanged, guest, isFilling, hasCrashed].join();
+  if (states.has(key)) return states.get(key)!;
+  const image = { containerDisk: 'named' };
+  const { vm } = scenario({ spec: { image, root: { onImageChange: 'Rebuild' } } });
+  const ready = guest === 'ready' ? 'True' : 'False';
+  Object.assign(vm.status, {
+    observedGeneration: vm.metadata.generation,
+    phase: guest === 'failed' ? 'Failed' : 'Running',
+    recovery: { cause: 'Rebuild', phase: 'Placed' },
+    root: {
+      current: { image: isOnImage ? image : { containerDisk: 'other' }, isImporting: isFilling },
+      abortedId: isAborted ? idOf(buildOf(vm.spec)) : undefined,
+    },
+    conditions: [
+      { type: 'Ready', status: ready, lastTransitionTime: hasCrashed ? NOW : LONG_AGO },
+      ...(isChanged
+        ? [{ type: 'RestartRequired', status: 'True', reason: 'SpecChanged', lastTransitionTime: NOW }]
+        : []),
+    ],
+  });
+  return states.set(key, judgeVm(vm, undefined).state).get(key)!;
 }
 
 export class Pool {
@@ -56,11 +87,11 @@ export class Pool {
     this.#unprobed = unprobed;
     const spec = { image: '1', size: 1 };
     for (const id of names) {
-      const disks = { running: spec, previous: 'ancient', isConfirmed: true };
+      const disks = { running: spec, previous: 'ancient', isConfirmed: true, wasReady: true, passed: new Set(['1']) };
       this.vms.set(id, { spec, ...disks, guest: 'ready', generation: 1, version: '1' });
     }
     this.release.effects = {
-      restart: ({ id }) => this.#apply(id, () => this.#admit(id)),
+      restart: ({ id }, { untested }) => this.#apply(id, () => this.#admit(id, untested)),
       abort: ({ id }) => this.#apply(id, () => this.#abort(id)),
       retry: ({ id }) => this.#apply(id, (vm) => delete vm.declined),
     };
@@ -80,7 +111,7 @@ export class Pool {
       ...{ kind: 'ComputeNode', gate: undefined, generation, version, revision: String(generation) },
       ...{ template: hash(spec), stable: hash(running), images: [spec.image], lacksProbe: this.#unprobed.includes(id) },
       ...{ state: stateOf(vm), rebuild: rebuildOf(vm), isAborted: vm.declined === spec.image },
-      ...{ isServing: guest === 'ready', isAvailable: guest === 'ready' },
+      ...{ isServing: guest === 'ready', isAvailable: guest === 'ready', disk: running.image },
     };
   }
 
@@ -101,10 +132,12 @@ export class Pool {
     for (const [id, vm] of this.vms) {
       const stage = status.stages?.find(({ name }) => name === stageOf(id));
       if (vm.guest !== 'ready' || stage === undefined) continue;
+      vm.wasReady = true;
       const hasHook = hookRuns.some((run) => run.metadata.name === stage.hookRun && run.status?.phase === 'Successful');
       if (hasHook || !this.#unprobed.includes(id)) this.#checked.add(`${stage.name} ${vm.running.image}`);
       const isAtVersion = vm.version === status.version && vm.version === release.spec.version;
       if (stage.phase === 'Passed' && isAtVersion && stateOf(vm) === 'Current') vm.isConfirmed = true;
+      if (vm.isConfirmed) vm.passed.add(vm.running.image);
     }
   }
 
@@ -123,12 +156,15 @@ export class Pool {
   }
 
   /** As by the Release, or by a user. */
-  restart(id: string): void {
+  restart(id: string, isUntested = false): void {
     const vm = this.vms.get(id)!;
     const image = vm.declined === vm.spec.image ? vm.running.image : vm.spec.image;
-    if (image !== vm.running.image)
-      Object.assign(vm, { previous: vm.running.image, isFilling: true, isConfirmed: false });
-    Object.assign(vm, { running: { ...vm.spec, image }, guest: 'booting' });
+    if (image !== vm.running.image) {
+      const isKept = (vm.wasReady && !isUntested) || vm.previous === undefined || vm.previous === image;
+      const previous = isKept ? vm.running.image : vm.previous;
+      Object.assign(vm, { previous, wasReady: vm.previous === image, isFilling: true, isConfirmed: false });
+    }
+    Object.assign(vm, { running: { ...vm.spec, image }, guest: 'booting', hasCrashed: false });
   }
 
   /** Ends the boot of each VM that has begun one. */
@@ -138,7 +174,7 @@ export class Pool {
     return this.publish();
   }
 
-  #admit(id: string): void {
+  #admit(id: string, isUntested?: boolean): void {
     this.#observe();
     const { spec, running } = this.vms.get(id)!;
     const stages = this.release.release.spec.stages.map(({ name }) => name);
@@ -147,7 +183,11 @@ export class Pool {
     const hasRun = (names: string[]): boolean => names.some((name) => this.#checked.has(`${name} ${spec.image}`));
     const isReturn = spec.image === '1' || this.release.status.rollback || hasRun([stageOf(id)]);
     assert(isExempt || isReturn || hasRun(earlier), `${id} gets image ${spec.image}, which nothing has checked`);
-    this.restart(id);
+    const vm = this.vms.get(id)!;
+    const { previous, passed } = vm;
+    this.restart(id, isUntested);
+    const hasLost = passed.has(previous ?? '') && previous !== spec.image && !passed.has(vm.previous ?? '');
+    assert(!hasLost, `${id} gives up the disk of image ${previous} for that of ${vm.previous}, which has not passed`);
   }
 
   #abort(id: string): void {
@@ -162,6 +202,13 @@ export class Pool {
     const isWithinLimit = returning < Number(maxConcurrent) && (returning === 0 || returning < others.length);
     assert(vm.guest !== 'ready' || this.isWaived || isWithinLimit, `${id} returns beside ${returning} others`);
     const running = { ...vm.running, image: vm.previous };
-    Object.assign(vm, { running, previous: undefined, guest: 'booting', isFilling: true });
+    Object.assign(vm, {
+      running,
+      previous: undefined,
+      guest: 'booting',
+      isFilling: true,
+      wasReady: true,
+      hasCrashed: false,
+    });
   }
 }

@@ -29,6 +29,7 @@ spec:
   target: { kind: ComputeNode, name: db-1 }
   verb: restart
   cd: true
+  untested: true
   user: ana
   mode: Soft
   gracePeriodSeconds: 300

@@ -90,6 +90,7 @@ status:
       userDataSecretRef: { name: database-setup, key: userdata }
       isImporting: true
       wasReady: true
+      isUntested: true
       isAborted: true
     previous:
       build: *build

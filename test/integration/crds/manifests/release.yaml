@@ -76,6 +76,8 @@ status:
       revision: 65bb57b6b5
       change: Forward
       released: k9vk5j
+      testedDisk: x7kd2m
+      overdueSince: "2026-01-02T03:04:05Z"
       previous: vnrcxjk
       earlier: [zkvc7gg]
       reverted: { generation: 3, sameVersion: true }
