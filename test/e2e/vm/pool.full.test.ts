@@ -38,6 +38,8 @@ describeWith(VM_PREREQUISITES, 'a pool of three VMs', () => {
       await publishImage(containerDiskOf(build), `${cluster.stack.env.DEVSTACK_REGISTRY}/${imageOf(version)}`);
     }
     user = await createUser(cluster);
+    const role = ['--clusterrole=holdfast-hook-author', '--serviceaccount=default:team'];
+    await cluster.kubectl('create', 'rolebinding', 'hook-author', ...role);
     await user.helm(['install', ...CHART, `--set=image=${imageOf('1')}`], VALUES);
     expect(await waitForRelease()).toMatchObject({ code: 0 });
     vms = [0, 1, 2].map((index) => new GuestVm(cluster.stack, `web-${index}`));
