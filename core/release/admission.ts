@@ -17,6 +17,7 @@ import { listResumable, resumeMembers } from './member-steps.ts';
 import { finishWithdrawal, sortEmptyFirst, toSlot, withdrawAdmissions } from './occupied-members.ts';
 import { restartOf } from './rebuilds.ts';
 import { isRecorded } from './revisions.ts';
+import { holdServingVms, waitForVmsOut } from './serving-vms.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 import { findWindow, type WindowState } from './windows.ts';
@@ -63,7 +64,7 @@ export function admitMembers(draft: Draft, stage: StageDraft): Wait | undefined 
     stage.status.nextWindowTime = formatRfc3339(window.opensAtMs);
     if (!stage.members.some(({ state }) => state === 'Updating')) return waitForWindow(draft, stage, window.opensAtMs);
   } else fillSlots(draft, stage, waiting, window?.closesAtMs);
-  return waitForUpdates(draft, stage);
+  return waitForUpdates(draft, stage) ?? waitForVmsOut(draft, stage, waiting);
 }
 
 function findStageWindow(draft: Draft, { spec }: StageDraft): WindowState | undefined {
@@ -81,7 +82,10 @@ function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating
   const candidates = new Set(waiting);
   const isNext = (member: Member): boolean =>
     !updating.has(member) && (candidates.has(member) || isStarting(draft, member));
-  return sortEmptyFirst(stage.members.filter(isNext))
+  const queue = sortEmptyFirst(stage.members.filter(isNext));
+  const held = new Set(holdServingVms(draft, stage, queue).held);
+  return queue
+    .filter((member) => !held.has(member))
     .slice(0, free)
     .filter((member) => candidates.has(member));
 }

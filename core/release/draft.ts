@@ -97,7 +97,7 @@ const MAX_LOG_MESSAGE_BYTES = 300;
 
 /** The keys of `status.skipped`, besides the IDs of members. */
 export const skipKey = (
-  what: 'cluster' | 'stage' | 'hook' | 'failure' | 'windows' | 'pods' | 'pauses' | 'matches' | 'return',
+  what: 'cluster' | 'stage' | 'hook' | 'failure' | 'windows' | 'pods' | 'pauses' | 'matches' | 'return' | 'down',
   name: string,
 ): string => `${what}:${name}`;
 

@@ -118,6 +118,21 @@ test('after a second bad version, an abort returns to the image that has passed'
   expect(pool.boot().disks).toBe('1 1 1 1');
 });
 
+test('a fix does not restart the last VM that serves, until skip', () => {
+  const pool = new Pool([stageOf('a'), stageOf('b')], ['a-1', 'b-1']).commit('2').boot().commit('3');
+  expect(pool.disks).toBe('2 2');
+  expect([pool.boot('failed').disks, pool.release.position]).toEqual(['2 2', 'a MemberUnavailable']);
+  expect(pool.release.message).toContain('waits for b-1 to be ready before it restarts a-1');
+  expect(pool.release.send('skip')).toContain('Skipped the wait for b-1');
+  expect(pool.boot().boot().disks).toBe('3 3');
+});
+
+test('a canary that crashes after its stage holds the other VMs, and its fix goes first', () => {
+  const pool = poolOf({}).commit('2').boot().crash('a-1').boot();
+  expect([pool.disks, pool.release.position]).toEqual(['2 2 1 1', 'b MemberUnavailable']);
+  expect(pool.commit('3').boot().boot().boot().boot().disks).toBe('3 3 3 3');
+});
+
 test('a fix that keeps the image reaches a VM that is not ready after its rebuild', () => {
   const pool = poolOf({}).commit('2').boot('failed').commit('3', { image: '2', size: 2 });
   expect(pool.boot().boot().boot().boot().release.position).toBe('- ReleaseCompleted');

@@ -57,6 +57,7 @@ const SKIPPED_PARTS: Partial<Record<string, string>> = {
   pods: 'the check for pods in stage',
   pauses: "the members' pauses in stage",
   matches: 'the wait for the matches of stage',
+  down: 'the wait for',
   return: 'the wait for the return of stage',
 };
 

@@ -51,10 +51,11 @@ test.for(seeds(300, { atLeast: 10 }))(
       else if (roll < 3) commit(`v${turn}`, { ...head, size: turn });
       else if (roll < 4 && commits.length > 1) commit(...commits.at(-2)!);
       else if (roll < 9) command(pick(['abort', 'abort', 'abort', 'retry', 'retry', 'skip']));
+      else if (roll < 9.5) pool.crash(pick(NAMES));
       else progress(false);
       pool.publish();
       if (random() < 0.15) release.crash();
-      else release.sync();
+      else pool.sync();
       pool.publish();
       seen.add(release.position);
       const { abort, version } = release.status;
@@ -65,7 +66,7 @@ test.for(seeds(300, { atLeast: 10 }))(
     commit('last', { image: 'last', size: 1 });
     for (let turn = 0; turn < 100 && !(release.status.version === 'last' && release.status.completionTime); turn += 1) {
       progress(true);
-      pool.publish().release.sync();
+      pool.publish().sync();
       if (release.condition('Ready')?.reason === 'VersionNotRunning') command('skip');
     }
     expect([release.position, pool.disks]).toEqual(['- ReleaseCompleted', 'last last last last last last']);

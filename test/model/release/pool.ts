@@ -22,6 +22,8 @@ interface Vm {
   wasReady: boolean;
   /** The images that it began with, or with which its stage has passed. */
   passed: Set<string>;
+  /** The version in which it was last restarted. */
+  restartedIn?: string;
   declined?: string;
   guest: 'ready' | 'booting' | 'failed';
   /** It has failed after it was ready. */
@@ -127,6 +129,22 @@ export class Pool {
     return this;
   }
 
+  /** One plan. What it admits is checked against the VMs as it saw them. */
+  sync(): void {
+    const { release } = this;
+    const before = new Set(release.status.admitted?.map(({ member, revision }) => `${member} ${revision}`));
+    release.sync();
+    for (const { member: id, revision } of release.status.admitted ?? []) {
+      if (before.has(`${id} ${revision}`) || this.vms.get(id)!.guest !== 'ready' || this.isWaived) continue;
+      for (const [other, vm] of this.vms) {
+        const isUpdating = stateOf(vm) === 'Updating' && stageOf(other) !== stageOf(id);
+        const isRebuilt = vm.restartedIn === release.status.version && hash(vm.spec) === hash(vm.running);
+        const isDown = isRebuilt && vm.guest === 'failed';
+        assert(!(isUpdating || isDown), `${id} is restarted while ${other} is out of service`);
+      }
+    }
+  }
+
   #observe(): void {
     const { status, hookRuns, release } = this.release;
     for (const [id, vm] of this.vms) {
@@ -145,7 +163,7 @@ export class Pool {
     const vm = this.vms.get(id)!;
     if (hash(spec) !== hash(vm.spec)) vm.generation += 1;
     if (spec.image !== vm.spec.image) delete vm.declined;
-    Object.assign(vm, { version, spec });
+    Object.assign(vm, { version, spec, restartedIn: undefined });
   }
 
   /** Gives all VMs and the Release a version. */
@@ -167,6 +185,12 @@ export class Pool {
     Object.assign(vm, { running: { ...vm.spec, image }, guest: 'booting', hasCrashed: false });
   }
 
+  crash(id: string): this {
+    const vm = this.vms.get(id)!;
+    if (vm.guest === 'ready') Object.assign(vm, { guest: 'failed', hasCrashed: true });
+    return this.publish();
+  }
+
   /** Ends the boot of each VM that has begun one. */
   boot(guest: 'ready' | 'failed' = 'ready'): this {
     for (const vm of this.vms.values()) if (vm.guest === 'booting') Object.assign(vm, { guest, isFilling: false });
@@ -184,8 +208,9 @@ export class Pool {
     const isReturn = spec.image === '1' || this.release.status.rollback || hasRun([stageOf(id)]);
     assert(isExempt || isReturn || hasRun(earlier), `${id} gets image ${spec.image}, which nothing has checked`);
     const vm = this.vms.get(id)!;
-    const { previous, passed } = vm;
+    const { previous, passed, version } = vm;
     this.restart(id, isUntested);
+    vm.restartedIn = version;
     const hasLost = passed.has(previous ?? '') && previous !== spec.image && !passed.has(vm.previous ?? '');
     assert(!hasLost, `${id} gives up the disk of image ${previous} for that of ${vm.previous}, which has not passed`);
   }
