@@ -4,11 +4,14 @@ import { type Disk, diskName, indexHolders, rootDiskOf, usesExistingDisk } from 
 import { findProblem } from '../../core/compute-node/disks/kept-disk.ts';
 import { deletesData } from '../../core/compute-node/disks/release.ts';
 import { chooseKeptDisk, type EarlierDisk, looksForKeptDisk } from '../../core/compute-node/disks/take-back.ts';
-import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import { REPLACED_ANNOTATION, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
 import type { PlacedVm } from '../../core/compute-node/observation.ts';
+import { listRebuildDisks } from '../../core/compute-node/rebuild/record.ts';
+import { isAmong, listNamed } from '../../core/compute-node/rebuild/spent.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { ensure } from '../../kubernetes/idempotent-writes.ts';
+import { ensure, remove } from '../../kubernetes/idempotent-writes.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeDisks } from '../../kubernetes/resource-types.ts';
 import { StepError } from '../step-runner.ts';
 import { listOtherVms } from './inventory.ts';
@@ -58,6 +61,29 @@ function findUnreported(ports: VmPorts, { metadata: { namespace } }: ComputeNode
   return undefined;
 }
 
+/** The disks that the rebuilds of a deleted VM have left are erased with its root disk, or else marked as outdated. */
+export async function releaseRebuildDisks(ports: VmPorts, vm: PlacedVm, isErased: boolean): Promise<void> {
+  const { namespace = '' } = vm.metadata;
+  const access = ports.clusters.find(vm.status.placement);
+  if (access.kind !== 'connected') return;
+  const others = listOtherVms(ports, vm).filter(({ metadata }) => metadata.namespace === namespace);
+  for (const disk of access.connection.cache.storage.listDisksOwnedBy(vm.metadata)) {
+    if (!isAmong(disk, listRebuildDisks(vm)) || isAmong(disk, others.flatMap(listNamed))) continue;
+    const listed = describeDisks([{ disk, cluster: vm.status.placement.cluster, listedIn: namespace }])[0]!;
+    const mark = mergePatch({}, { metadata: { annotations: { [REPLACED_ANNOTATION]: 'true' } } });
+    try {
+      await ensure(ports.client, computeDisks, listed);
+      if (isErased) await remove(ports.client, computeDisks, listed.metadata);
+      else await ports.client.patch(computeDisks, listed.metadata, mark);
+    } catch (error) {
+      if (!isRefused(error)) throw error;
+    }
+  }
+}
+
+/** A terminating namespace refuses a ComputeDisk, and so does a CRD that is being deleted. */
+const isRefused = (error: unknown): boolean => isApiError(error) && [403, 404, 405].includes(error.status ?? 0);
+
 /** The leader would list the disk only after some seconds, and never while its node or cluster is silent. */
 export async function recordKeptDisk({ client, clusters }: VmPorts, vm: PlacedVm): Promise<void> {
   if (!deletesData(vm) || usesExistingDisk(vm)) return;
@@ -75,8 +101,7 @@ export async function recordKeptDisk({ client, clusters }: VmPorts, vm: PlacedVm
     try {
       return void (await ensure(client, computeDisks, describeDisks([{ disk, cluster, listedIn, problem }])[0]!));
     } catch (error) {
-      // A terminating namespace refuses the object, and so does a CRD that is being deleted.
-      if (!isApiError(error) || ![403, 404, 405].includes(error.status ?? 0)) throw error;
+      if (!isRefused(error)) throw error;
     }
   }
 }

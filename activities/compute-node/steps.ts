@@ -12,6 +12,7 @@ import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { mayBorrowQuota } from '../../core/compute-node/migration/quota-loan.ts';
 import { FINALIZER, POLICY_CHECKED_ANNOTATION } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
+import { isImporting } from '../../core/compute-node/rebuild/source.ts';
 import { pendingCarry } from '../../core/compute-node/restore/carry.ts';
 import { restoreStateOf, staysOnNode } from '../../core/compute-node/restore/state.ts';
 import { findAddressUser } from '../../core/compute-node/static-addresses.ts';
@@ -23,7 +24,7 @@ import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { StepError } from '../step-runner.ts';
-import { findDiskToTakeBack, recordKeptDisk } from './earlier-disks.ts';
+import { findDiskToTakeBack, recordKeptDisk, releaseRebuildDisks } from './earlier-disks.ts';
 import { checkInputs, secretReaderOf } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
 import { findDiskOutcome, reportAbandonedDisks, reportErasedDisk, reportKeptDisk } from './kept-disk.ts';
@@ -34,7 +35,7 @@ import { stopErasure } from './qemu/erasure.ts';
 import { withQuotaLoans } from './quota-loans.ts';
 import { reserve, reserveChange } from './reserve.ts';
 import { carryDataFiles } from './restore/carry.ts';
-import { exchangeDisks, releaseEarlierDisks } from './restore/in-place.ts';
+import { exchangeDisks, releaseEarlierDisks, settleRebuild } from './restore/in-place.ts';
 import { rebuild } from './restore/rebuild.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
@@ -161,12 +162,15 @@ async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, ins
 
 /** Deletes what belongs to the placement, and only then frees the reserved resources. */
 async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
+  // A disk that the VM still holds cannot be erased.
+  if (vm.status.recovery?.earlier?.isOfRebuild) return settleRebuild(ports, vm);
   const { placement, root: _root, nextPlacement: _next, refusedChange: _refused, ...status } = vm.status;
   const outcome = findDiskOutcome(ports, provider, vm, instance);
   const unsaved = findUnsavedBackup(vm, instance);
   const keepDisk = keepsDisk(outcome);
   await provider.destroy(vm, instance, { keepDisk, tidies: outcome === 'Retain' });
   if (keepDisk && outcome !== 'Taken') await recordKeptDisk(ports, vm);
+  if (deletesData(vm) && !(keepDisk && isImporting(vm))) await releaseRebuildDisks(ports, vm, !keepDisk);
   // The events come first: once the status is written, a restarted controller no longer knows of the disk.
   let isKept = false;
   if (keepDisk && placement.state === 'Bound') isKept = reportKeptDisk(ports, vm, 'DiskRetained');

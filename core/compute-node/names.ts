@@ -35,6 +35,8 @@ export const ERASURE_LABEL = `${KEY_PREFIX}expiring-disk`;
 export const DISK_FINALIZER = `${KEY_PREFIX}erase-disk`;
 /** `Stay` on a ComputeDisk lets a drain pass, and leaves the disk on its node. */
 export const ON_CORDON_ANNOTATION = `${KEY_PREFIX}on-cordon`;
+/** On a ComputeDisk that a rebuild had replaced when its VM was deleted. No VM takes it unasked. */
+export const REPLACED_ANNOTATION = `${KEY_PREFIX}replaced`;
 /** On a ComputeNode that only moves a kept disk: the name of the VM that used the disk last. */
 export const MOVER_LABEL = `${KEY_PREFIX}moves-disk-of`;
 /** On such a ComputeNode in `SYSTEM_NAMESPACE`: the namespace of that VM. */

@@ -24,7 +24,7 @@ import { ownVmPod } from './pod/own-pod.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
-import { currentBuild } from './rebuild/source.ts';
+import { currentBuild, isFilling } from './rebuild/source.ts';
 import { summarizeCarry } from './restore/carry.ts';
 import { adviseUndo } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
@@ -46,7 +46,8 @@ const AGENT_GRACE_MS = 60_000;
 export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Summary {
   const summary = summarizeState(vm, observation, nowMs);
   const isStuck = isWarningPhase(summary.phase) || summary.reason === 'Unschedulable';
-  if (!isStuck || observation.kind === 'stale' || restoreStateOf(vm).stage !== 'copyingInPlace') return summary;
+  const canGiveUp = isFilling(vm) || restoreStateOf(vm).stage === 'copyingInPlace';
+  if (!isStuck || observation.kind === 'stale' || !canGiveUp) return summary;
   return { ...summary, message: [summary.message?.replace(/\.$/, ''), adviseUndo(vm)].filter(Boolean).join('. ') };
 }
 

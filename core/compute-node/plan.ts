@@ -26,7 +26,7 @@ import { summarize, toOpenStackStatus } from './phase.ts';
 import { ownVmPod } from './pod/own-pod.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { markReady, recordRoot } from './rebuild/record.ts';
-import { followRebuild, rebuildForRequest } from './rebuild/request.ts';
+import { followRebuild, rebuildForRequest, rebuildForRoom } from './rebuild/request.ts';
 import { isImporting } from './rebuild/source.ts';
 import { advanceRestore } from './restore/advance.ts';
 import { followFence, recordFence } from './restore/fence.ts';
@@ -87,7 +87,8 @@ function recordRebuild(stored: ComputeNode, changed: Vm, observation: VmObservat
   const vm = { ...changed, status: { ...changed.status, root: recordRoot(changed) } };
   const before = { ...vm, status: { ...vm.status, power: stored.status?.power } };
   const result = rebuildForRequest(before, applySpec(stored, nowMs));
-  const requested = { ...vm, status: { ...vm.status, ...(typeof result !== 'string' && result) } };
+  const changes = [rebuildForRoom(vm, stored.status?.imageSizeGiB), result].filter((each) => typeof each !== 'string');
+  const requested = { ...vm, status: { ...vm.status, ...changes[0], ...changes[1] } };
   return { ...vm, status: { ...requested.status, ...followRebuild(requested, instance) } };
 }
 
@@ -123,7 +124,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   const placed = { ...vm, status: { ...status, placement, bootCount } };
   const neededGiB = placement.state === 'Releasing' ? undefined : findNeededRoomGiB(placed, observation);
   const isUnsuitable =
-    neededGiB !== undefined || (placement.state === 'Reserved' && wantsOtherStorage(placed, observation));
+    (neededGiB !== undefined && !isImporting(vm)) ||
+    (placement.state === 'Reserved' && wantsOtherStorage(placed, observation));
   const state = isUnsuitable ? 'Releasing' : nextPlacementState(placement, observation, isRejected, options);
   const isGivenUp = !isUnsuitable && state === 'Releasing' && placement.state === 'Reserved';
   // A quota or an admission policy would refuse the pod on every node of the cluster.

@@ -32,6 +32,7 @@ import {
 import { canCreatePod, isChangingNode, isTooYoungToReplace, shouldReplacePod } from './pod-replacement.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
+import { isReturnDeferred } from './rebuild/state.ts';
 import { hasSpareRestorePod, nextRestoreStep, RESTORE_STEPS } from './restore/advance.ts';
 import { activeRestore, awaitsUserData } from './restore/record.ts';
 import { isLeavingPlacement, nextEarlierDisksStep, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
@@ -189,6 +190,7 @@ function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step |
   return (
     nextReservationStep(vm) ??
     nextRestoreStep(vm, instance, nowMs) ??
+    (isReturnDeferred(vm) && vm.status.power.state === 'Running' ? 'recoverVm' : undefined) ??
     (volumeClaimExpansion(vm, instance) && 'expandVmClaim')
   );
 }

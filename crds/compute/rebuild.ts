@@ -91,7 +91,7 @@ export const SOURCE_MESSAGES = {
   unrecorded:
     'The status does not say yet what the root disk was built from. Apply this again once the upgraded controller has seen the VM.',
   pending:
-    'The root disk is from another image or user data. To leave Rebuild, restart the VM first, or set them as in status.root.current.',
+    'The root disk is from another image or user data, or is being imported. To leave Rebuild, take a rebuild back with holdfast vm abort, or restart the VM first if one is pending. They must then be as in status.root.current.',
 };
 
 const IS_UNPLACED = '!has(oldSelf.status) || !has(oldSelf.status.placement)';
@@ -112,7 +112,7 @@ export const rebuildRules: Rule<unknown>[] = [
     fieldPath: '.spec.image',
   },
   {
-    cel: `${IS_UNPLACED} || !${IS_RECORDED} || ${rebuilds('self')} || !${rebuilds('oldSelf')} || !has(${BUILT}.image) && !has(${BUILT}.imageId) || ${IS_AS_BUILT}`,
+    cel: `${IS_UNPLACED} || !${IS_RECORDED} || ${rebuilds('self')} || !${rebuilds('oldSelf')} || !has(${BUILT}.image) && !has(${BUILT}.imageId) || ${IS_AS_BUILT} && !has(${BUILT}.isImporting)`,
     message: SOURCE_MESSAGES.pending,
     reason: 'FieldValueInvalid',
     fieldPath: '.spec.root.onImageChange',

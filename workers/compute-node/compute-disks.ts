@@ -150,7 +150,7 @@ async function update(
 function eraseSpentDisks({ client, computeNodes }: DiskPorts, { disks }: ClusterDisks): Work[] {
   return disks.flatMap(({ listed, ...kept }): Work[] => {
     if (listed === undefined || isTerminating(listed) || !hasDiskFinalizer(listed)) return [];
-    if (!isSpent(kept, (namespace) => computeNodes.in(namespace).list())) return [];
+    if (!isSpent(kept, disks, (namespace) => computeNodes.in(namespace).list())) return [];
     const { uid, resourceVersion } = listed.metadata;
     const run = async (signal: AbortSignal): Promise<void> =>
       void (await remove(client, computeDisks, listed.metadata, { uid, resourceVersion, signal }));

@@ -158,16 +158,18 @@ export async function keepRoot({ connection, vm }: StepContext, earlier: Earlier
   }
 }
 
+export async function settleRebuild(ports: VmPorts, vm: PlacedVm): Promise<void> {
+  const recovery = { ...vm.status.recovery!, earlier: undefined };
+  await writeStatus(ports, vm, { ...vm.status, root: settleRoot(vm), recovery });
+}
+
 /** The disks that a restore has replaced are kept, like those of a deleted VM. */
 export async function releaseEarlierDisks(context: StepContext): Promise<void> {
   const { ports, vm } = context;
   const { recovery } = vm.status;
   const earlier = reservedEarlierDisks(vm);
   if (recovery === undefined || earlier === undefined) return;
-  if (earlier.isOfRebuild) {
-    await writeStatus(ports, vm, { ...vm.status, root: settleRoot(vm), recovery: { ...recovery, earlier: undefined } });
-    return;
-  }
+  if (earlier.isOfRebuild) return settleRebuild(ports, vm);
   const before: PlacedVm = onEarlierDisks(vm, earlier);
   const isUndone = undoableDisks(vm) === undefined;
   const claimNames = listDisksOf(before).flatMap(({ claimName }) => claimName ?? []);

@@ -1,11 +1,17 @@
 /** Checks a rebuild while the guest still runs, and exchanges the root disk once its pod is gone. */
 import { randomUUID } from 'node:crypto';
-import { diskName, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
-import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
+import { listDataFiles } from '../../../core/compute-node/disks/data-disk-kinds.ts';
+import { diskName, isNodeLocal, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
+import type { PlacedVm } from '../../../core/compute-node/observation.ts';
 import { findKeptDisk, onlyGivesUp, toRebuiltStatus } from '../../../core/compute-node/rebuild/exchange.ts';
-import { cancelRebuild, findRebuildObstacle } from '../../../core/compute-node/rebuild/request.ts';
-import { canImport, describeImage, isImporting } from '../../../core/compute-node/rebuild/source.ts';
-import { rebuildStateOf, wantedBuild } from '../../../core/compute-node/rebuild/state.ts';
+import {
+  beginReturn,
+  cancelRebuild,
+  findRebuildObstacle,
+  RETURN_BLOCKED,
+} from '../../../core/compute-node/rebuild/request.ts';
+import { canImport, describeImage, isFilling, isImporting } from '../../../core/compute-node/rebuild/source.ts';
+import { isReturnDeferred, rebuildStateOf, wantedBuild } from '../../../core/compute-node/rebuild/state.ts';
 import { explainSecondRestore } from '../../../core/compute-node/restore/in-place.ts';
 import { describeLoss, listMissingDataDisks } from '../../../core/compute-node/restore/lost-disks.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
@@ -28,13 +34,17 @@ export async function planRebuild(context: StepContext): Promise<RebuildPlan> {
   const { ports, vm, instance } = context;
   const obstacle = vm.status.recovery?.isChecked ? undefined : findRebuildObstacle(vm, instance);
   if (obstacle !== undefined || onlyGivesUp(vm)) return { problem: obstacle };
-  const { node } = vm.status.placement;
-  if (instance.runtime === undefined) return { problem: `The node agent on ${node} is not ready` };
-  const lost = isImporting(vm) ? [] : listMissingDataDisks(vm, instance);
+  const { placement } = vm.status;
+  if (instance.runtime === undefined) return { problem: `The node agent on ${placement.node} is not ready` };
+  const lost = isFilling(vm) ? [] : listMissingDataDisks(vm, instance);
   if (lost.length > 0) return { problem: describeLoss(lost, 'a rebuild would carry over') };
   const kept = findKeptDisk(vm);
   const loss = kept && (await findLoss(context, kept));
-  return kept && loss === undefined ? { kept } : { loss, problem: await findImportProblem(ports, vm, instance) };
+  const isReturn = kept !== undefined && loss === undefined;
+  const writes = !isReturn || listDataFiles(vm).length > 0;
+  if (writes && isNodeLocal(vm, placement) && instance.runtime.isShortOfSpace)
+    return { problem: `Node ${placement.node} is short of space` };
+  return isReturn ? { kept } : { loss, problem: await findImportProblem(ports, vm) };
 }
 
 async function findLoss(context: StepContext, kept: EarlierDisks): Promise<string | undefined> {
@@ -49,14 +59,13 @@ async function findLoss(context: StepContext, kept: EarlierDisks): Promise<strin
 const isOwned = ({ cache }: ClusterConnection, vm: PlacedVm, name: string): boolean =>
   cache.storage.listDisksOwnedBy(vm.metadata).some((disk) => disk.name === name);
 
-async function findImportProblem(ports: VmPorts, vm: PlacedVm, { runtime }: Instance): Promise<string | undefined> {
+async function findImportProblem(ports: VmPorts, vm: PlacedVm): Promise<string | undefined> {
   const wanted = wantedBuild(vm);
   const { placement, power } = vm.status;
   if (!canImport(wanted)) return 'The previous root disk cannot be used, and has no image to rebuild it from';
   // No drain can move a VM between the exchange and its first boot.
   if (power.state === 'Stopped') return 'The VM is stopped, so it is rebuilt at its next start';
   const { claimName } = rootDiskOf(vm, placement);
-  if (claimName === undefined && runtime?.isShortOfSpace) return `Node ${placement.node} is short of space`;
   const asNew = { ...vm, spec: { ...vm.spec, userDataSecretRef: wanted.userDataSecretRef }, status: undefined };
   try {
     // The VM's own Secret has the user data that an abort returns to.
@@ -69,8 +78,18 @@ async function findImportProblem(ports: VmPorts, vm: PlacedVm, { runtime }: Inst
   return claimName === undefined || isImporting(vm) ? undefined : findRefusedCopy(ports, vm, claimName);
 }
 
+/** @throws StepError while the return of an abort is still impossible. The VM is left as it is. */
+async function resumeReturn(context: StepContext): Promise<void> {
+  const change = beginReturn(context.vm, context.instance);
+  const vm = { ...context.vm, status: { ...context.vm.status, ...(typeof change !== 'string' && change) } };
+  const message = typeof change === 'string' ? change : (await planRebuild({ ...context, vm })).problem;
+  if (message !== undefined) throw new StepError({ reason: RETURN_BLOCKED, message });
+  await writeStatus(context.ports, context.vm, vm.status);
+}
+
 export async function rebuild(context: StepContext): Promise<void> {
   const { ports, vm, instance } = context;
+  if (isReturnDeferred(vm)) return resumeReturn(context);
   const { status } = vm;
   const { kept, loss, problem } = await planRebuild(context);
   if (problem !== undefined) {

@@ -1,7 +1,14 @@
 /** The CRDs' transition rules, for a client dry run. They exist only in CEL, which the API server evaluates. */
 
 import { networkModeOf, rootStorageOf } from '../../../core/compute-node/defaults.ts';
-import { allowsRebuild, buildOf, canImport, currentBuild, idOf } from '../../../core/compute-node/rebuild/source.ts';
+import {
+  allowsRebuild,
+  buildOf,
+  canImport,
+  currentBuild,
+  idOf,
+  isImporting,
+} from '../../../core/compute-node/rebuild/source.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
 import { ADDRESS_FIELDS, ADDRESS_IMMUTABLE } from '../../../crds/compute/cards.ts';
@@ -117,7 +124,8 @@ function checkSource(live: ComputeNode, next: ComputeNode): string[] {
   const { placement, root } = live.status ?? {};
   if (differs(live.spec.userDataSecretRef, next.spec.userDataSecretRef) && !mayChangeSource(live, next))
     return [`spec.userDataSecretRef: ${SOURCE_MESSAGES.immutable('userDataSecretRef')}`];
-  if (placement === undefined || idOf(buildOf(next.spec)) === idOf(currentBuild(live))) return [];
+  if (placement === undefined || (idOf(buildOf(next.spec)) === idOf(currentBuild(live)) && !isImporting(live)))
+    return [];
   if (root === undefined) return [live, next].some(allowsRebuild) ? [`spec.image: ${SOURCE_MESSAGES.unrecorded}`] : [];
   return allowsRebuild(live) && !allowsRebuild(next) ? [`spec.root.onImageChange: ${SOURCE_MESSAGES.pending}`] : [];
 }

@@ -6,6 +6,7 @@ import { DISK_CONTAINER } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { IMAGE_TOO_LARGE_EXIT_CODE } from '../protocol.ts';
 import { isImporting } from '../rebuild/source.ts';
+import { needsOtherDisk } from '../rebuild/state.ts';
 import { hasNoDiskYet, rootDiskOf } from './disk.ts';
 import { imageRoomGiB } from './volume-claim-size.ts';
 
@@ -26,7 +27,9 @@ export function imageLimitGiB(vm: PlacedVm): number | undefined {
 /** The room that the next claim needs, if the pod has refused the image. Such a pod has no disk, and never boots. */
 export function findNeededRoomGiB(vm: PlacedVm, { agent, pod }: Instance): number | undefined {
   const limit = imageLimitGiB(vm);
-  if (limit === undefined || !hasNewStorage(vm)) return undefined;
+  // Once another attempt is requested, the limit is that of the next claim.
+  const canStartOver = isImporting(vm) && vm.status.recovery?.phase === 'Placed' && !needsOtherDisk(vm);
+  if (limit === undefined || !(hasNewStorage(vm) || canStartOver)) return undefined;
   if ((agent?.neededGiB ?? 0) > limit) return agent?.neededGiB;
   const copy = pod?.status?.initContainerStatuses?.find(({ name }) => name === DISK_CONTAINER);
   const exit = copy?.state?.waiting ? copy.lastState?.terminated : copy?.state?.terminated;

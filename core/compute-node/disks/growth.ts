@@ -2,10 +2,11 @@ import type { Cause } from '../../cause.ts';
 import { requestedStorageOf } from '../defaults.ts';
 import { SATA_GROWS } from '../emulated-devices.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
+import { isImporting } from '../rebuild/source.ts';
 import { listExpectedFiles } from './data-disk-kinds.ts';
 import { isNodeLocal, rootDiskOf, type VolumeClaim } from './disk.ts';
 import { CLAIMS_UNKNOWN } from './resolve.ts';
-import { diskSizeFor, rootVolumeClaimGiB } from './volume-claim-size.ts';
+import { diskSizeFor, imageRoomGiB, rootVolumeClaimGiB } from './volume-claim-size.ts';
 
 type Claims = Pick<Instance, 'claims'>;
 
@@ -25,7 +26,9 @@ export function hasRoomForDisks(vm: PlacedVm, instance: Claims): boolean {
 /** The request of a copy of the root claim, if the sizes in the spec need more than that claim asks for. */
 export function largerTargetGiB(vm: PlacedVm, requestMiB: number): number | undefined {
   const hasSize = [vm.spec.root, ...(vm.spec.dataDisks ?? [])].some(({ sizeGiB }) => sizeGiB !== undefined);
-  return hasSize && rootVolumeClaimGiB(vm) * 1024 > requestMiB ? rootVolumeClaimGiB(vm) : undefined;
+  const isGuessed = isImporting(vm) && vm.spec.root.sizeGiB === undefined;
+  const neededGiB = rootVolumeClaimGiB(vm, isGuessed ? imageRoomGiB(vm) : undefined);
+  return (hasSize || isGuessed) && neededGiB * 1024 > requestMiB ? neededGiB : undefined;
 }
 
 export function explainLackOfRoom(vm: PlacedVm, instance: Claims, field: string): Cause {

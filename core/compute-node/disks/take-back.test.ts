@@ -5,7 +5,7 @@ import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import { networkModeOf } from '../defaults.ts';
 import { toDefinition } from '../definition.ts';
-import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
+import { NEW_DISK_ONCE, REPLACED_ANNOTATION, ROOT_DISK_ANNOTATION } from '../names.ts';
 import { lineageOf } from '../restore/lineage.ts';
 import { recordSshKeys } from '../ssh-keys.ts';
 import { renderMover } from './moves.ts';
@@ -36,12 +36,16 @@ const kept = (name: string, changes: Partial<EarlierDisk> = {}, owner: object = 
 
 const MOVER = renderMover({ disk: kept('a').disk!, cluster: 'local', listedIn: 'default' }, []);
 const LOST = kept('a', { disk: undefined, listed: listed({ state: 'Lost', reason: 'NodeDeleted' }) });
+const REPLACED = kept('old', { listed: listed({}, { annotations: { [REPLACED_ANNOTATION]: 'true' } }) });
 const asks = (text: string) => ({ reason: 'DiskChoiceNeeded', message: expect.stringContaining(text) });
 const waits = (text: string) => ({ reason: 'WaitingForDisk', message: expect.stringContaining(text) });
 
 test.each<[string, EarlierDisk[], object | undefined, string?]>([
   ['no disk', [], undefined],
   ['one disk', [kept('a')], kept('a').disk],
+  ['a disk and the one that it replaced', [REPLACED, kept('a')], kept('a').disk],
+  ['only a replaced disk', [REPLACED], asks('replaced by a rebuild')],
+  ['a replaced disk that is chosen', [REPLACED, kept('a')], REPLACED.disk, 'old'],
   [
     'two disks',
     [kept('b'), kept('a')],

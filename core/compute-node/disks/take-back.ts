@@ -5,7 +5,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateList } from '../../util/truncate.ts';
 import { requestedStorageOf } from '../defaults.ts';
-import { NEW_DISK_ONCE, ROOT_DISK_ANNOTATION } from '../names.ts';
+import { NEW_DISK_ONCE, REPLACED_ANNOTATION, ROOT_DISK_ANNOTATION } from '../names.ts';
 import { hasOtherAddress } from '../static-addresses.ts';
 import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
 import { directoryNodeOf } from './kept-disk.ts';
@@ -61,7 +61,8 @@ export function chooseKeptDisk(
     message: `${problem}. ${explainChoice(vm, all)}`,
   });
   if (unreported !== undefined) return reject(WAITING_FOR_DISK, `${unreported} has not reported its kept disks yet`);
-  const disks = all.filter(({ name }) => (choice ?? name) === name);
+  const isCandidate = (each: EarlierDisk): boolean => !isReplaced(each) || all.every(isReplaced);
+  const disks = all.filter((each) => (choice === undefined ? isCandidate(each) : each.name === choice));
   for (const each of disks) {
     const wait = explainWait(vm, each);
     if (wait !== undefined) return reject(WAITING_FOR_DISK, `The kept disk ${each.name} ${wait}`);
@@ -98,7 +99,11 @@ function explainWait(vm: ComputeNode, { disk, listed, holder }: EarlierDisk): st
 const explainUnusable = ({ listed }: EarlierDisk): string | undefined =>
   listed?.spec.state === 'Retained' ? undefined : `is ${listed?.spec.state}: ${listed?.spec.reason}`;
 
-function explainDifference(vm: ComputeNode, { disk }: EarlierDisk): string | undefined {
+const isReplaced = ({ listed }: EarlierDisk): boolean => listed?.metadata.annotations?.[REPLACED_ANNOTATION] === 'true';
+
+function explainDifference(vm: ComputeNode, earlier: EarlierDisk): string | undefined {
+  if (isReplaced(earlier)) return 'was replaced by a rebuild, and lacks the later data';
+  const { disk } = earlier;
   const { image, uuid } = disk?.owner ?? {};
   if (image === undefined) return 'has no record of its image';
   if (image !== identifyImage(vm.spec.image)) return 'is from another image than spec.image';

@@ -48,6 +48,9 @@ export const hasNodeDisks = (vm: PlacedVm, instance: Pick<Instance, 'claims' | '
 /** Whether a drain of the VM's node waits for the VM. */
 export function holdsNode(vm: PlacedVm, instance: Pick<Instance, 'agent' | 'claims' | 'pod'>): boolean {
   if (pointsAtAnotherVmsDisk(vm)) return false;
-  if (instance.pod?.spec.nodeName !== undefined && !isMeantToBeOff(vm, instance)) return true;
+  const { cause, phase, powerSequence = 0 } = vm.status.recovery ?? {};
+  const isPodDue =
+    cause === 'Rebuild' && (phase === 'Pending' || (vm.status.power.observedSequence ?? 0) < powerSequence);
+  if ((isPodDue || instance.pod?.spec.nodeName !== undefined) && !isMeantToBeOff(vm, instance)) return true;
   return vm.spec.migration?.onCordon !== 'Stay' && hasNodeDisks(vm, instance);
 }

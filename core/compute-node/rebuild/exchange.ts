@@ -13,17 +13,17 @@ import { pendingCarry, withCarry } from '../restore/carry.ts';
 import { recordDisks } from '../restore/in-place.ts';
 import type { Identity } from '../restore/new-placement.ts';
 import { listPlacedDisks } from '../restore/record.ts';
-import { isGood, settleRoot } from './record.ts';
+import { isGood, settleRoot, toPreviousDisk } from './record.ts';
 import { powerForNewPod } from './request.ts';
-import { currentBuild, idOf, isImporting } from './source.ts';
+import { currentBuild, idOf, isFilling, isImporting } from './source.ts';
 import { wantedBuild } from './state.ts';
 
 type Status = PlacedVm['status'];
 
-/** True if a new root disk has nothing that the one before lacks. Once data disks are on it, a guest may have written unseen. */
+/** True if the VM has put nothing on its root disk that the one it has left lacks. Once data disks are on it, a guest may have written unseen. */
 export function isUnusedAttempt(vm: ComputeNode): boolean {
   const earlier = vm.status?.recovery?.earlier;
-  if (!isImporting(vm) || earlier === undefined) return false;
+  if (!isFilling(vm) || earlier === undefined) return false;
   const hasFiles = earlier.dataDiskFiles !== undefined || listBesideRoot(earlier.placement.machine).length > 0;
   return pendingCarry(vm) !== undefined || !hasFiles;
 }
@@ -44,7 +44,12 @@ function onDisk({ status }: PlacedVm, disk: EarlierDisks, placedAt: string): Sta
 export function withoutAttempt(vm: PlacedVm, at: string): PlacedVm {
   const { status } = vm;
   const { earlier } = status.recovery ?? {};
-  if (isUnusedAttempt(vm)) return { ...vm, status: onDisk(vm, earlier!, at) };
+  if (isUnusedAttempt(vm)) {
+    const back = onDisk(vm, earlier!, at);
+    // The disk to which the VM was returning is the kept one again.
+    const kept = toPreviousDisk(recordDisks(vm, [], earlier!.placement.placedAt));
+    return { ...vm, status: isImporting(vm) ? back : { ...back, root: { ...back.root!, previous: kept } } };
+  }
   // An agent that has no root disk yet may not report the files that were carried.
   const known = isImporting(vm) ? [...(earlier?.dataDiskFiles ?? []), ...(status.dataDiskFiles ?? [])] : undefined;
   const dataDiskFiles = known ? [...new Map(known.map((file) => [file.name, file])).values()] : status.dataDiskFiles;
@@ -57,7 +62,9 @@ export function findKeptDisk(vm: PlacedVm): EarlierDisks | undefined {
   const { root, placement } = withoutAttempt(vm, vm.status.placement.placedAt).status;
   if (root?.previous === undefined) return undefined;
   const { node, instanceId, adoptedBy, diskId, claimName, ...disk } = root.previous;
-  if (disk.build.isAborted || idOf(disk.build) !== idOf(wantedBuild(vm))) return undefined;
+  // An aborted disk is used again only in place of an import that has not booted.
+  if ((disk.build.isAborted && !root.current.isImporting) || idOf(disk.build) !== idOf(wantedBuild(vm)))
+    return undefined;
   const machine = placement.machine && { ...placement.machine, dataDisks: undefined };
   const isReleased = instanceId === vm.status.root?.previous?.instanceId;
   return { ...disk, isReleased, placement: { ...placement, machine, node, instanceId, adoptedBy, diskId, claimName } };
@@ -86,7 +93,7 @@ export function toRebuiltStatus(vm: PlacedVm, kept: EarlierDisks | undefined, id
       powerSequence: power.sequence,
       previous: vm.status.placement,
       previousSource: idOf(currentBuild(vm)),
-      isPreviousUnused: isUnusedAttempt(vm) || hasNoDiskYet(vm) || undefined,
+      isPreviousUnused: (isUnusedAttempt(vm) && isImporting(vm)) || hasNoDiskYet(vm) || undefined,
     },
   };
 }

@@ -7,18 +7,24 @@ import { previewVm } from '../../preview/compute-node.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { PowerCommand } from '../commands.ts';
 import { toDefinition } from '../definition.ts';
+import { largerTargetGiB } from '../disks/growth.ts';
 import type { KeptDisk } from '../disks/kept-disk.ts';
 import { identifyImage, originOf } from '../disks/owner.ts';
 import { hashMachines } from '../machine-change.ts';
+import { holdsNode } from '../migration/node-disks.ts';
+import { DISK_CONTAINER } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
 import { applyCommand } from '../power.ts';
+import { IMAGE_TOO_LARGE_EXIT_CODE } from '../protocol.ts';
 import { pendingCarry } from '../restore/carry.ts';
+import { adviseUndo } from '../restore/earlier-disks.ts';
 import { toRestoredStatus, toUndoneStatus } from '../restore/in-place.ts';
 import { lineageOf } from '../restore/lineage.ts';
+import { deservesWarningEvent } from '../warnings.ts';
 import { findKeptDisk, toRebuiltStatus } from './exchange.ts';
 import { markReady, recordRoot, settleRoot } from './record.ts';
-import { applyAbort, applyRetry, followRebuild, rebuildForRequest, undoesRebuild } from './request.ts';
+import { applyAbort, applyRetry, cancelRebuild, followRebuild, rebuildForRequest, undoesRebuild } from './request.ts';
 import { builtSpec, describeImage } from './source.ts';
 import { isSpent } from './spent.ts';
 import { rebuildStateOf } from './state.ts';
@@ -57,6 +63,19 @@ const rebuild = (vm: PlacedVm, image: string, isReady = true): PlacedVm =>
 const abort = (vm: PlacedVm): PlacedVm => update(vm, applyAbort(vm, instance));
 const conditionOf = (vm: PlacedVm, type: string) =>
   findCondition(planVm(vm, instance, OPTIONS).status.conditions, type);
+
+const keptDisk = (name: string, owner: object = {}, metadata: object = {}) =>
+  ({ disk: { name, owner: { namespace: 'default', name: 'db', ...owner } }, listed: { metadata } }) as KeptDisk;
+/** As if the kept disk were gone or out of reach. */
+const importAgain = (vm: PlacedVm, instanceId: string): PlacedVm =>
+  update(vm, toRebuiltStatus(vm, undefined, { instanceId, placedAt: NOW }));
+const WITH_DATA = update(FIRST, { dataDiskFiles: [{ name: 'data', sizeGiB: 1 }] });
+const carry = (vm: PlacedVm): PlacedVm =>
+  update(vm, {
+    recovery: { ...vm.status.recovery!, earlier: { ...vm.status.recovery!.earlier!, filesToCarry: undefined } },
+  });
+const giveUpAbort = (vm: PlacedVm): PlacedVm =>
+  exchange(send(update(vm, applyRetry(vm)), { name: 'restart' }), 'unused');
 
 test('opting in changes no hash, and a rebuild makes the hash of the spec the stable one', () => {
   const { stable } = hashMachines(placedBefore);
@@ -204,7 +223,7 @@ test('a disk from a backup counts as one of the first image that is named, and a
 test('a spent disk is erased also after a drain has moved it, but not once another VM names it or has used it', () => {
   const vm = rebuild(rebuild(FIRST, 'b'), 'c');
   const check = (name: string, owner: object, ...others: object[]) =>
-    isSpent({ disk: { name, owner: { namespace: 'default', name: 'db', ...owner } } } as KeptDisk, () => [
+    isSpent(keptDisk(name, owner), [keptDisk('disk-b')], () => [
       vm,
       ...others.map((root) => computeNode('other', { root })),
     ]);
@@ -235,4 +254,76 @@ test('a rebuild keeps the lineage, so the earlier backups expire as usual', () =
   const rootCopy = { id: 'copy', backup: 'db-1', at: NOW };
   const copied = update(once, { recovery: { ...once.status.recovery!, rootCopy } });
   expect(lineageOf(rebuild(copied, 'c'))).toEqual(lineageOf(copied));
+});
+
+test('an abort that cannot use the kept disk keeps the one that it leaves, and gives up neither', () => {
+  const { root } = boot(importAgain(abort(rebuild(FIRST, 'b')), 'again')).status;
+  expect([root?.previous?.instanceId, root?.spentDisks]).toEqual(['disk-b', undefined]);
+});
+
+test('a spent disk stays while the disk that was kept in its place is gone or being erased', () => {
+  const vm = rebuild(rebuild(FIRST, 'b', false), 'c');
+  const cases = [[keptDisk('i')], [], [keptDisk('i', {}, { deletionTimestamp: NOW })]];
+  expect(cases.map((all) => isSpent(keptDisk('disk-b'), all, () => [vm]))).toEqual([true, false, false]);
+});
+
+test('a restored disk has the user data of its backup, so a revert to that spec replaces nothing', () => {
+  const backup = repositoryBackup(1, [], { uuid: 'u', manifest: JSON.stringify({ spec: FIRST.spec }) });
+  const rebuilt = rebuild(edit(withImage(FIRST, 'a'), { userDataSecretRef: { name: 'new', key: 'userdata' } }), 'b');
+  const restored = update(rebuilt, toRestoredStatus(rebuilt, backup, { instanceId: 'restored', placedAt: NOW }));
+  expect(rebuildStateOf(edit(withImage(restored, 'a'), { userDataSecretRef: undefined }))).toBe('none');
+  expect(restored.status.recovery?.previousSource).toBeDefined();
+});
+
+test('an abort that a check has called off says why, and is tried again while the guest runs', () => {
+  const { previous } = rebuild(rebuild(FIRST, 'b'), 'c').status.root!;
+  const returning = abort(update(withImage(FIRST, 'a'), { root: { ...FIRST.status.root!, previous } }));
+  const vm = update(returning, { ...cancelRebuild(returning, 'Node n is short of space'), power: FIRST.status.power });
+  const condition = conditionOf(vm, 'RebuildAborted')!;
+  expect([condition.message, deservesWarningEvent(condition)]).toEqual([expect.stringContaining('of space'), true]);
+  expect(followRebuild(vm, instance).recovery).toBeUndefined();
+  expect(planVm(vm, instance, OPTIONS).step).toBe('recoverVm');
+});
+
+test('an image that is too large for a guessed claim is imported again, into a larger one', () => {
+  const importing = exchange(send(withImage(FIRST, 'b'), { name: 'restart' }), 'new');
+  const vm = update(importing, { rootStorage: 'PersistentVolumeClaim' });
+  const copy = { name: DISK_CONTAINER, state: { terminated: { exitCode: IMAGE_TOO_LARGE_EXIT_CODE } } };
+  const failed = { ...scenario({ podStatus: { initContainerStatuses: [copy] } }).instance, agent: undefined };
+  const plan = (each: PlacedVm): PlacedVm => update(each, planVm(each, failed, OPTIONS).status);
+  const again = plan(plan(vm));
+  expect(again.status).toMatchObject({
+    imageSizeGiB: 18,
+    recovery: { phase: 'Pending' },
+    placement: { state: 'Bound' },
+  });
+  const next = exchange(again, 'larger');
+  expect([largerTargetGiB(next, 10_240), next.status.recovery?.earlier?.placement.instanceId]).toEqual([20, 'i']);
+});
+
+test('an import can be aborted on a cordoned node, whose drain waits for the VM even between its pods', () => {
+  const importing = exchange(send(withImage(FIRST, 'b'), { name: 'restart' }), 'new');
+  const vm = update(importing, applyAbort(importing, { ...instance, isCordoned: true }));
+  expect(vm.status.recovery?.phase).toBe('Pending');
+  const holds = (each: PlacedVm) => holdsNode(update(each, { rootStorage: 'PersistentVolumeClaim' }), { claims: [] });
+  expect([FIRST, vm, exchange(vm, 'unused')].map(holds)).toEqual([false, true, true]);
+});
+
+test.for([false, true])("an abort's own import can be given up, with the data disks carried: %s", (isCarried) => {
+  const copying = importAgain(abort(rebuild(WITH_DATA, 'b')), 'again');
+  const vm = isCarried ? carry(copying) : copying;
+  expect(adviseUndo(vm)).toContain('vm retry');
+  const { placement, root } = boot(giveUpAbort(vm)).status;
+  expect([placement.instanceId, root?.spentDisks]).toEqual(['disk-b', isCarried ? ['again'] : undefined]);
+});
+
+test('a return can be given up while it copies the data disks, and the kept disk stays kept', () => {
+  const rebuilt = rebuild(WITH_DATA, 'b');
+  const reverting = exchange(send(withImage(rebuilt, 'a'), { name: 'restart' }), 'unused');
+  for (const { status } of [giveUpAbort(exchange(abort(rebuilt), 'unused')), exchange(abort(reverting), 'unused')])
+    expect(status).toMatchObject({
+      placement: { instanceId: 'disk-b' },
+      root: { previous: { instanceId: 'i' } },
+      recovery: { earlier: undefined, isPreviousUnused: undefined },
+    });
 });

@@ -3,6 +3,7 @@ import { MAX_SPENT_DISKS } from '../../../crds/api.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Build, PreviousDisk, RootStatus } from '../../../crds/compute/rebuild.ts';
+import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import { pendingCarry } from '../restore/carry.ts';
@@ -40,7 +41,7 @@ export function recordRoot(vm: ComputeNode): RootStatus | undefined {
 export const markReady = (root: RootStatus | undefined): RootStatus | undefined =>
   root && { ...root, current: { ...root.current, wasReady: true } };
 
-const nameOf = (vm: ComputeNode, { instanceId, diskId, claimName }: PreviousDisk): string =>
+export const nameOf = (vm: ComputeNode, { instanceId, diskId, claimName }: PreviousDisk): string =>
   diskName(rootDiskOf(vm, { ...vm.status!.placement!, instanceId, diskId, claimName }));
 
 /** The disks that rebuilds have kept or given up. Nobody needs to act on them. */
@@ -51,21 +52,27 @@ export function listRebuildDisks(vm: ComputeNode): string[] {
 
 export const isGood = ({ wasReady, isAborted }: Build): boolean => wasReady === true && !isAborted;
 
+export function toPreviousDisk(disks: EarlierDisks): PreviousDisk {
+  const { build = {}, placement, replacedAt, boots, rootSizeGiB, dataDiskFiles } = disks;
+  const { node, instanceId, adoptedBy, diskId, claimName } = placement;
+  return { build, node, instanceId, adoptedBy, diskId, claimName, replacedAt, boots, rootSizeGiB, dataDiskFiles };
+}
+
 /** `status.root` once the VM has released the disk that a rebuild replaced. A bad disk never displaces a good one. */
 export function settleRoot(vm: ComputeNode): RootStatus | undefined {
   const { root, recovery } = vm.status ?? {};
   if (root === undefined || !recovery?.earlier?.isOfRebuild) return root;
-  const { build = {}, placement, replacedAt, boots, rootSizeGiB, dataDiskFiles } = recovery.earlier;
-  const { node, instanceId, adoptedBy, diskId, claimName } = placement;
-  const left = { build, node, instanceId, adoptedBy, diskId, claimName, replacedAt, boots, rootSizeGiB, dataDiskFiles };
-  const older = root.previous;
+  const [left, older] = [toPreviousDisk(recovery.earlier), root.previous];
+  const { build } = left;
   const isKept = !build.isImporting && (isGood(build) || older === undefined || older.build.isAborted);
+  // The VM has imported the image of `older` again, so it cannot use that disk. Neither of the two is given up.
+  if (!isKept && !build.isImporting && idOf(older!.build) === idOf(root.current)) return { ...root, previous: left };
   const [previous, spent] = isKept ? [left, older] : [older, left];
   if (spent === undefined) return { ...root, previous };
   return { ...root, previous, spentDisks: [nameOf(vm, spent), ...(root.spentDisks ?? [])].slice(0, MAX_SPENT_DISKS) };
 }
 
-/** `status.root` for a root disk from `backup`, which may be from before a rebuild. The VM keeps its user data. */
+/** `status.root` for a root disk from `backup`, which may be from before a rebuild. */
 export function restoreRoot(vm: ComputeNode, backup: ComputeNodeBackup | undefined): RootStatus | undefined {
   // A disk that has the only current copy of the data disks is not given up.
   const root = pendingCarry(vm) ? vm.status?.root : settleRoot(vm);
@@ -76,6 +83,6 @@ export function restoreRoot(vm: ComputeNode, backup: ComputeNodeBackup | undefin
   // A backup in a claim has no manifest.
   const isOlder = Date.parse(backup?.metadata.creationTimestamp ?? '') < Date.parse(root?.previous?.replacedAt ?? '');
   const build = isOlder ? root!.previous!.build : currentBuild(vm);
-  const [{ image, imageId }, { addresses }] = [saved.image ? saved : build, recorded ?? build];
-  return root && { ...root, current: { image, imageId, addresses, userDataSecretRef: root.current.userDataSecretRef } };
+  const [{ image, imageId, userDataSecretRef }, { addresses }] = [saved.image ? saved : build, recorded ?? build];
+  return root && { ...root, current: { image, imageId, addresses, userDataSecretRef } };
 }

@@ -12,8 +12,8 @@ import { findRefusal } from '../restore/in-place.ts';
 import { nextPower } from '../restore/new-placement.ts';
 import { describeShutdown, RECOVERING } from '../restore/recover.ts';
 import { restoreStateOf } from '../restore/state.ts';
-import { allowsRebuild, buildOf, describeImage, idOf, isImporting } from './source.ts';
-import { isStoppingForRebuild, needsOtherDisk, rebuildStateOf, wantedBuild } from './state.ts';
+import { allowsRebuild, buildOf, describeImage, idOf, isFilling, isImporting } from './source.ts';
+import { isReturnDeferred, isStoppingForRebuild, needsOtherDisk, rebuildStateOf, wantedBuild } from './state.ts';
 
 /** A string says why the rebuild cannot begin. */
 type Result = ComputeNodeStatus | string;
@@ -31,6 +31,10 @@ export function rebuildForRequest(vm: ComputeNode, power: Power, isUntested?: bo
   const isDue = needsOtherDisk(vm) || (allowsRebuild(vm) && isImporting(vm) && hasFailed);
   return boots && isDue && placement?.state === 'Bound' ? begin(vm, isUntested) : {};
 }
+
+/** An import that needs more room than Holdfast has guessed starts over, with a larger claim. */
+export const rebuildForRoom = (vm: ComputeNode, roomBefore: number | undefined): Result =>
+  isImporting(vm) && vm.status?.imageSizeGiB !== roomBefore ? begin(vm) : {};
 
 /** The step that follows checks the rest while the guest still runs, and otherwise cancels the rebuild. */
 function begin(stored: ComputeNode, isUntested?: boolean): Result {
@@ -50,15 +54,14 @@ function begin(stored: ComputeNode, isUntested?: boolean): Result {
     lastCommandAt: last?.lastCommandAt ?? NO_COMMAND_YET,
   };
   const summary = { ...RECOVERING, message: describeShutdown(recovery), stepError: undefined };
-  const marked = root && { ...root, current: { ...root.current, isUntested }, returnsTo: undefined };
-  return { recovery, root: marked, ...summary };
+  return { recovery, root: root && { ...root, current: { ...root.current, isUntested } }, ...summary };
 }
 
 export const findRebuildObstacle = (vm: PlacedVm, instance: Instance): string | undefined =>
-  findRefusal(vm, instance, isImporting(vm));
+  findRefusal(vm, instance, isFilling(vm));
 
 /** An abort waits for an obstacle to pass, because nobody repeats it. */
-function beginReturn(vm: ComputeNode, instance: Instance | undefined): Result {
+export function beginReturn(vm: ComputeNode, instance: Instance | undefined): Result {
   if (instance === undefined) return `Cluster ${vm.status?.placement?.cluster} does not respond`;
   if (instance.node === 'Ready' && instance.runtime === undefined) return 'The node agent is not ready';
   return findRebuildObstacle(vm as PlacedVm, instance) ?? begin(vm);
@@ -79,20 +82,25 @@ export function followRebuild(vm: Vm, instance: Instance | undefined): ComputeNo
   if (!isPlaced(vm) || root === undefined || isTerminating(vm)) return {};
   const target = idOf(wantedBuild(vm));
   const isReturning = root.returnsTo === target && needsOtherDisk(vm);
-  const result = isReturning ? beginReturn(vm, instance) : '';
+  const result = isReturning && !isReturnDeferred(vm) ? beginReturn(vm, instance) : '';
   if (typeof result !== 'string') return result;
   const isStale = isStoppingForRebuild(vm) && recovery?.target !== target;
   return { ...(isStale && cancelRebuild(vm)), root: isReturning ? root : { ...root, returnsTo: undefined } };
 }
 
+export const RETURN_BLOCKED = 'ReturnBlocked';
+
 export function explainAbort(vm: PlacedVm, instance: Instance): Cause | undefined {
   const [state, image] = [rebuildStateOf(vm), describeImage(wantedBuild(vm))];
   const { metadata, status } = vm;
   const { cause, message } = status.recovery ?? {};
-  const wait = status.root?.returnsTo === undefined ? cause === 'Rebuild' && message : beginReturn(vm, instance);
+  const hasBegun = status.root?.returnsTo === undefined || isStoppingForRebuild(vm);
+  const refusal = status.stepError?.reason === RETURN_BLOCKED ? status.stepError.message : message;
+  const obstacle = isReturnDeferred(vm) ? refusal : !hasBegun && beginReturn(vm, instance);
+  const wait = hasBegun ? cause === 'Rebuild' && message : obstacle;
+  const reason = typeof obstacle === 'string' ? RETURN_BLOCKED : 'Returning';
   const detail = typeof wait === 'string' ? `. ${wait}` : '';
-  if (state === 'returning')
-    return { reason: 'Returning', message: `After an abort, the VM returns to ${image}${detail}` };
+  if (state === 'returning') return { reason, message: `After an abort, the VM returns to ${image}${detail}` };
   if (state !== 'aborted') return undefined;
   return {
     reason: 'Aborted',
@@ -110,9 +118,10 @@ export function applyAbort(vm: ComputeNode, instance: Instance | undefined, mayW
   const root = isNamed ? before : { ...before, abortedId };
   const aborted = { ...vm, status: { ...vm.status, root } };
   if (!needsOtherDisk(aborted)) return { root };
-  const result = beginReturn(aborted, instance);
-  if (typeof result !== 'string') return { root, ...result };
-  return mayWait ? { root: { ...root, returnsTo: idOf(wantedBuild(aborted)) } } : result;
+  const accepted = { root: { ...root, returnsTo: idOf(wantedBuild(aborted)) } };
+  const result = beginReturn({ ...vm, status: { ...vm.status, ...accepted } }, instance);
+  if (typeof result !== 'string') return { ...accepted, ...result };
+  return mayWait ? accepted : result;
 }
 
 export const applyRetry = ({ status }: ComputeNode): ComputeNodeStatus => ({

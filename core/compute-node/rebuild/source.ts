@@ -22,6 +22,12 @@ export const currentBuild = ({ spec, status }: ComputeNode): Build => status?.ro
 
 export const isImporting = ({ status }: ComputeNode): boolean => status?.root?.current.isImporting === true;
 
+/** True until a guest can boot from the disk that a rebuild or a return has given the VM. */
+export function isFilling(vm: ComputeNode): boolean {
+  const { isOfRebuild, filesToCarry } = vm.status?.recovery?.earlier ?? {};
+  return isImporting(vm) || (isOfRebuild === true && filesToCarry !== undefined);
+}
+
 export const canImport = ({ image }: Build): boolean => (image?.containerDisk ?? image?.url) !== undefined;
 
 /** For events and histories, so it leaves out the parts of a URL that can be secret. */
@@ -41,6 +47,10 @@ export function builtSpec(vm: ComputeNode): ComputeNodeSpec {
   const isSameImage = imageIdOf(current) === imageIdOf(buildOf(spec));
   return { ...spec, image: isSameImage ? spec.image : current.image, userDataSecretRef: current.userDataSecretRef };
 }
+
+/** For `recovery.previousSource`, if a restore may give the VM the user data of another build. */
+export const findSourceId = (vm: ComputeNode): string | undefined =>
+  vm.status?.root?.previous || vm.status?.recovery?.earlier?.isOfRebuild ? idOf(currentBuild(vm)) : undefined;
 
 /** For a stored hash, which must stay as it is while a VM has its first image. */
 export const changedIdOf = ({ status }: ComputeNode, build: Build): string | undefined =>

@@ -1,10 +1,9 @@
 /** Which image a VM should be on, and how far it is. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Build } from '../../../crds/compute/rebuild.ts';
-import { pendingCarry } from '../restore/carry.ts';
 import { restoreStateOf } from '../restore/state.ts';
 import { settleRoot } from './record.ts';
-import { allowsRebuild, buildOf, currentBuild, describeImage, idOf, namedBuild } from './source.ts';
+import { allowsRebuild, buildOf, currentBuild, describeImage, idOf, isFilling, namedBuild } from './source.ts';
 
 /** For the image and user data that the spec names now. */
 export type RebuildState =
@@ -40,13 +39,18 @@ export function isStoppingForRebuild(vm: ComputeNode): boolean {
   return cause === 'rebuild' && request === 'stopping';
 }
 
+/** True if a check has called off the return of an abort. An upkeep step then repeats that check, with backoff. */
+export function isReturnDeferred({ status }: ComputeNode): boolean {
+  const { cause, phase, target, message } = status?.recovery ?? {};
+  return cause === 'Rebuild' && phase === 'Cancelled' && message !== undefined && target === status?.root?.returnsTo;
+}
+
 export function rebuildStateOf(vm: ComputeNode): RebuildState {
   if (!allowsRebuild(vm)) return 'none';
-  const isFilling = currentBuild(vm).isImporting || (vm.status?.recovery?.earlier?.isOfRebuild && pendingCarry(vm));
-  if (isAborted(vm)) return needsOtherDisk(vm) || isFilling || isStoppingForRebuild(vm) ? 'returning' : 'aborted';
+  if (isAborted(vm)) return needsOtherDisk(vm) || isFilling(vm) || isStoppingForRebuild(vm) ? 'returning' : 'aborted';
   if (isStoppingForRebuild(vm) && vm.status?.recovery?.target === idOf(wantedBuild(vm))) return 'rebuilding';
   if (needsOtherDisk(vm)) return 'pending';
-  if (isFilling) return 'rebuilding';
+  if (isFilling(vm)) return 'rebuilding';
   return findFallback(vm) === undefined ? 'none' : 'rebuilt';
 }
 

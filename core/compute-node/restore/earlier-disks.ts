@@ -3,6 +3,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { listDisksOf } from '../disks/disk.ts';
 import type { StoredVm } from '../observation.ts';
+import { isFilling } from '../rebuild/source.ts';
 
 /** The backup in a claim that a restore in place has yet to copy. As for a new VM, only a boot shows that it has arrived. */
 export const pendingRootCopy = ({ status }: ComputeNode): string | undefined =>
@@ -36,7 +37,12 @@ export const describeEarlierDisks = (vm: ComputeNode, earlier: EarlierDisks): st
 export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
   `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
 
-export const adviseUndo = (vm: ComputeNode): string =>
-  vm.status?.root?.current.isImporting
-    ? `To give up the rebuild, run holdfast vm abort ${vm.metadata.name} -n ${vm.metadata.namespace}`
-    : `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;
+export function adviseUndo(vm: ComputeNode): string {
+  const target = `${vm.metadata.name} -n ${vm.metadata.namespace}`;
+  if (!isFilling(vm))
+    return `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;
+  // An abort can be repeated, so it never undoes an abort.
+  return vm.status?.root?.abortedId === undefined
+    ? `To give up the rebuild, run holdfast vm abort ${target}`
+    : `To give up the abort, and return to the disk that the VM had, run holdfast vm retry ${target}, and restart the VM`;
+}

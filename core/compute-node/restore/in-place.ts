@@ -18,7 +18,7 @@ import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
-import { isImporting } from '../rebuild/source.ts';
+import { findSourceId, isFilling, isImporting } from '../rebuild/source.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { pendingCarry, withCarry } from './carry.ts';
 import { adviseUndo, describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
@@ -91,7 +91,8 @@ export function findRefusal(vm: PlacedVm, instance: Instance, isUndo: boolean): 
   if (hasMigrationBegun(vm)) return 'The VM is being moved. Wait until that has ended';
   // `kubectl drain` waits only for the pod that it has seen, and would pass when that is replaced. An autoscaler does not
   // give a node back, and the VM can leave it only with its data.
-  if (isCordoned && !(isBeingRemoved && (isUndo || isUnfinished))) {
+  // Nor can it leave during a rebuild, for which the node's hold pod makes the drain wait.
+  if (isCordoned && !isFilling(vm) && !(isBeingRemoved && (isUndo || isUnfinished))) {
     const advice =
       isUndo || isUnfinished
         ? 'Have it uncordoned first, because a move leaves the earlier disks behind'
@@ -259,8 +260,9 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
   };
 }
 
-const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'isPreviousUnused'> => ({
+const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'previousSource' | 'isPreviousUnused'> => ({
   previous: vm.status.placement,
+  previousSource: findSourceId(vm),
   isPreviousUnused: restoreStateOf(vm).stage === 'copyingInPlace' || undefined,
 });
 

@@ -14,6 +14,7 @@ import { activeMigration, keepsVolumeClaim } from '../migration/record.ts';
 import { instanceName } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
 import { restoreRoot } from '../rebuild/record.ts';
+import { findSourceId } from '../rebuild/source.ts';
 import { isHalted } from './halted.ts';
 import { lineageOf } from './lineage.ts';
 import { listReplacedVolumeClaims, volumeClaimInSpec, wantedNodeOf } from './overrides.ts';
@@ -134,7 +135,7 @@ export function toRecoveredStatus(
       phase: 'Placed',
       backup: restore?.backup,
       previous: status.placement,
-      previousSource: undefined,
+      previousSource: findSourceId(vm),
       isPreviousUnused: activeRestore(vm) && true,
       // The agent's state is stored with the root disk.
       earlierBoots: isRootLost ? status.bootCount : recovery.earlierBoots,

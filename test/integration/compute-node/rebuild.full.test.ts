@@ -1,4 +1,6 @@
 /** `root.onImageChange: Rebuild`, through Commands of a user who cannot read nodes. The tests depend on their order. */
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -19,6 +21,13 @@ const createSecret = (n: number) =>
   plane.kubectl('create', 'secret', 'generic', `setup-${n}`, `--from-literal=userdata=data ${n}`);
 const listConditions = ({ conditions = [] }: typeof first) => conditions.map(({ type }) => type);
 
+async function report(change: object) {
+  const { metadata } = await plane.client.get(pods, AGENT);
+  const changed = { ...JSON.parse(metadata.annotations![NODE_REPORT_ANNOTATION]!), ...change };
+  const annotations = { [NODE_REPORT_ANNOTATION]: JSON.stringify(changed) };
+  await plane.client.patch(pods, AGENT, mergePatch({}, { metadata: { annotations } }));
+}
+
 /** Also lets the node report the disk. */
 async function whenRunning(n: number) {
   const root = { current: { ...sourceOf(n), wasReady: true } };
@@ -29,10 +38,7 @@ async function whenRunning(n: number) {
   });
   const id = status.placement!.instanceId;
   if (!disks.list().some((disk) => disk.id === id)) disks.add(id, { namespace: 'default', name: 'web' });
-  const { metadata } = await plane.client.get(pods, AGENT);
-  const report = { ...JSON.parse(metadata.annotations![NODE_REPORT_ANNOTATION]!), disks: disks.list() };
-  const annotations = { [NODE_REPORT_ANNOTATION]: JSON.stringify(report) };
-  await plane.client.patch(pods, AGENT, mergePatch({}, { metadata: { annotations } }));
+  await report({ disks: disks.list() });
   expect(await readUserData(plane, 'web')).toBe(`data ${n}`);
   return status;
 }
@@ -97,4 +103,29 @@ test('a retry rebuilds again and erases the aborted disk, and undo-restore is an
 
   expect(await vm('undo-restore')).toMatchObject({ code: 0 });
   expect((await whenRunning(1)).placement!.instanceId).toBe(first.placement!.instanceId);
+});
+
+test('an abort waits while the node is short of space, and then goes on by itself', async () => {
+  await vm('retry');
+  await vm('restart');
+  const { placement } = await whenRunning(2);
+  // Without the kept disk, the return needs room for an import.
+  rmSync(join(disks.root, first.placement!.instanceId), { recursive: true });
+  await report({ disks: disks.list(), isShortOfSpace: true });
+  await expect
+    .poll(() => plane.kubectl('get', 'computedisks', '-o', 'name'))
+    .not.toContain(first.placement!.instanceId);
+  expect(await plane.tryHoldfast('vm', 'abort', 'web', '--no-wait', ...userFlags)).toMatchObject({ code: 0 });
+  await plane.whenStatus('web', { phase: 'Running', placement, stepError: { reason: 'ReturnBlocked' } });
+  await plane.whenStatus('web', having('RebuildAborted', 'short of space'));
+
+  await report({ isShortOfSpace: undefined });
+  await whenRunning(1);
+  await plane.whenStatus('web', { root: { previous: { instanceId: placement!.instanceId } } });
+});
+
+test('the policy Delete also erases the kept root disk', async () => {
+  await plane.patchVm('web', { deletionPolicy: 'Delete' });
+  await plane.kubectl('delete', 'computenode', 'web');
+  await expect.poll(() => disks.list()).toEqual([]);
 });

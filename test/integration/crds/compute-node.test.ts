@@ -279,6 +279,9 @@ test('the image and the user data can change with Rebuild, once the status says 
 test('a VM leaves Rebuild only with the spec that its disk has', async () => {
   const pending = { ...SECOND, ...REBUILDS };
   expectRejection(await edit(pending, REFUSES, ON_FIRST), 'spec.root.onImageChange', 'restart the VM first');
+  const importing = { ...PLACED, root: { current: { ...SECOND, isImporting: true }, firstId: 'a' } };
+  for (const source of [FIRST, SECOND])
+    expectRejection(await edit(pending, { ...source, ...REFUSES }, importing), 'spec.root.onImageChange', 'vm abort');
   expect(await edit(pending, { ...FIRST, ...REFUSES }, ON_FIRST)).toMatchObject({ status: 200 });
   expect(await edit({ ...FIRST, ...REBUILDS }, REFUSES, ON_FIRST)).toMatchObject({ status: 200 });
 });

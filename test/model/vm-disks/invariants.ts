@@ -143,7 +143,9 @@ export function checkFirstDisk(cluster: Cluster, vm: ComputeNode) {
     if (!wantsNew && kept.length > 0) world.violate(`${metadata.name} gets a new disk beside ${describe(kept[0]!)}`);
     return;
   }
-  const isOnly = kept.every((each) => each === volume) && volume.image === JSON.stringify(spec.image);
+  const isReplaced = (each: Volume) => volume.guest?.rebuilds && volume.guest.root === volume.name && each !== volume;
+  const isOnly =
+    kept.every((each) => each === volume || isReplaced(each)) && volume.image === JSON.stringify(spec.image);
   if (wantsNew || volume.owner?.name !== metadata.name || (choice === undefined ? !isOnly : choice !== volume.name))
     world.violate(`${metadata.name} takes ${describe(volume)} unasked`);
   if (status?.uuid !== volume.owner?.uuid || status?.mac !== volume.owner?.mac)

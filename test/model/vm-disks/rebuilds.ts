@@ -73,13 +73,19 @@ export function checkRebuiltBoot({ world, api }: Cluster, vm: ComputeNode, pod: 
   return isReplaced === true;
 }
 
-/** A rebuild may erase a disk that it has left, unless that is the last good one or has the latest data disks. */
+/** A rebuild may erase a disk that it has left, unless that is the last good one or has the latest data disks. All go with their VM. */
 export function isGivenUp({ world, api }: Cluster, volume: Volume) {
   const { owner, data } = volume;
   // The guest of a disk that a drain has moved is its mover.
   const vm = owner && api.find(computeNodes, owner);
   const guest = volume.guest?.rebuilds ? volume.guest : vm && world.guestOf(vm);
-  if (guest?.rebuilds === undefined || data === guest.rebuilds.lastGood?.data) return false;
+  if (guest?.rebuilds === undefined) return false;
+  if (guest.mayErase && guest.deletedAtMs !== undefined) return guest.root !== volume.name;
+  if (data === guest.rebuilds.lastGood?.data) return false;
+  // Even a disk that was aborted or never ready stays, if it is the only one to go back to.
+  const isOtherKept = (other: Volume) =>
+    other !== volume && other.name !== guest.root && other.bootCount > 0 && other.owner?.name === owner?.name;
+  if (volume.bootCount > 0 && ![...world.volumes].some(isOtherKept)) return false;
   const hasLatestFiles = (other: Volume) =>
     other !== volume && Object.entries(guest.files ?? {}).every(([name, latest]) => other.files?.[name] === latest);
   const isCarried = Object.keys(guest.files ?? {}).length === 0 || [...world.volumes].some(hasLatestFiles);

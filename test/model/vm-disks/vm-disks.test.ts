@@ -150,9 +150,10 @@ test('a rebuild needs a request, keeps every write to a data disk and the last g
 test('an abort imports the earlier image again, with its user data, if the kept disk is gone', async () => {
   const { violations, trace, seen } = await simulate(1, [
     ...['create a VM that rebuilds', 'write', 'name a good image', 'restart', 'write', 'delete old user data'],
-    ...['erase a disk', 'see an erasure end', 'abort a rebuild', 'write'],
+    ...['erase a disk', 'see an erasure end', 'abort a rebuild', 'write', 'wait', 'wait'],
   ]);
   expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen).not.toContain('rebuilds gave it up');
   expect(seen).toEqual(
     expect.arrayContaining(['an abort imported the earlier image again', 'a guest got user data whose Secret is gone']),
   );
