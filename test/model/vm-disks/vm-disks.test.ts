@@ -159,6 +159,15 @@ test('an abort imports the earlier image again, with its user data, if the kept 
   );
 });
 
+test('a VM that is created again after rebuilds takes its latest root disk', async () => {
+  const { violations, trace, seen } = await simulate(1, [
+    ...['create a VM that rebuilds', 'write', 'name a good image', 'restart', 'write'],
+    ...['name the first image, and retain', 'restart', 'write', 'delete a VM', 'create it again', 'write'],
+  ]);
+  expect(violations, trace.join('\n')).toEqual([]);
+  expect(seen).toContain('a VM got its disk back');
+});
+
 test('an excluded data disk keeps its latest data through a restore in place and its undo', async () => {
   const restore = ['restore in place', 'see a restore end', 'write', 'undo a restore', 'see an undo end'];
   const { violations, trace, seen } = await simulate(1, [

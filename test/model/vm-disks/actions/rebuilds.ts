@@ -68,6 +68,26 @@ export const REBUILD_ACTIONS: Actions = {
       cluster.api.update(computeNodes, vm.metadata, { spec: sourceOf(cluster, GOOD_IMAGES[1]!) }),
     ),
   ],
+  'name the first image, and retain': [
+    0,
+    onVm(isLive, (cluster, vm) => {
+      cluster.world.guestOf(vm).mayErase = false;
+      const spec = { ...sourceOf(cluster, GOOD_IMAGES[0]!), deletionPolicy: 'Retain' };
+      return cluster.api.update(computeNodes, vm.metadata, { spec });
+    }),
+  ],
+  'create it again': [
+    0,
+    onOne(
+      (cluster) => (listVms(cluster).length > 0 ? [] : cluster.world.listVolumes(cluster.name)),
+      (cluster, { owner }) => {
+        const vm = createVm(cluster, { ...sourceOf(cluster, GOOD_IMAGES[0]!), deletionPolicy: 'Retain' }, [
+          owner!.name,
+        ]);
+        return vm && describeVm(vm);
+      },
+    ),
+  ],
   'see an erasure end': [0, ({ world, name }) => world.seen.includes('its ComputeDisk was deleted') && name],
   restart: [
     0,

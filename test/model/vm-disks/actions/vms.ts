@@ -18,11 +18,11 @@ const CD = { url: 'https://images.example/installer.iso', sha256: 'a'.repeat(64)
 
 const isProtected = ({ metadata }: ComputeNode) => metadata.labels?.[names.DELETE_PROTECTION_LABEL] === 'true';
 
-export function createVm(cluster: Cluster, spec: object) {
+export function createVm(cluster: Cluster, spec: object, candidates = VM_NAMES) {
   const { api, world } = cluster;
   const { random } = world;
   const name = random.pick(
-    VM_NAMES.filter((each) => !api.find(types.computeNodes, { namespace: NAMESPACE, name: each })),
+    candidates.filter((each) => !api.find(types.computeNodes, { namespace: NAMESPACE, name: each })),
   );
   if (name === undefined || cluster.isNamespaceTerminating) return undefined;
   const vm = computeNode(name, {
