@@ -65,7 +65,7 @@ function findUnreported(ports: VmPorts, { metadata: { namespace } }: ComputeNode
 export async function releaseRebuildDisks(ports: VmPorts, vm: PlacedVm, isErased: boolean): Promise<void> {
   const { namespace = '' } = vm.metadata;
   const access = ports.clusters.find(vm.status.placement);
-  if (access.kind !== 'connected') return;
+  if (access.kind !== 'connected' || listRebuildDisks(vm).length === 0) return;
   const others = listOtherVms(ports, vm).filter(({ metadata }) => metadata.namespace === namespace);
   for (const disk of access.connection.cache.storage.listDisksOwnedBy(vm.metadata)) {
     if (!isAmong(disk, listRebuildDisks(vm)) || isAmong(disk, others.flatMap(listNamed))) continue;
