@@ -9,7 +9,7 @@ import {
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
-import { type PlacedVm } from '../../core/compute-node/observation.ts';
+import type { PlacedVm } from '../../core/compute-node/observation.ts';
 import { applyCommand } from '../../core/compute-node/power.ts';
 import { applyAbort, applyRetry, rebuildForRequest, undoesRebuild } from '../../core/compute-node/rebuild/request.ts';
 import { rebuildStateOf } from '../../core/compute-node/rebuild/state.ts';

@@ -2,13 +2,16 @@
 
 import { networkModeOf } from '../../core/compute-node/defaults.ts';
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
-import { currentBuild } from '../../core/compute-node/rebuild/source.ts';
+import { currentBuild, idOf, isImporting } from '../../core/compute-node/rebuild/source.ts';
+import { isStoppingForRebuild } from '../../core/compute-node/rebuild/state.ts';
 import { offersUserData } from '../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Secret } from '../../crds/kubernetes.ts';
 import { StepError } from '../step-runner.ts';
 import { checkImageBackup } from './backup/vm-backups.ts';
 import type { VmPorts } from './ports.ts';
 import type { SecretReader } from './provider.ts';
+import { decodeUserData, keptKeyOf } from './qemu/user-data.ts';
 import { readSecretValue } from './secrets.ts';
 
 /** The most that fits in Nova's limit of 65,535 base64 characters. */
@@ -33,6 +36,17 @@ export async function readUserData({ client }: VmPorts, vm: ComputeNode): Promis
 /** Undefined also if the Secret or its key is missing. */
 export function findUserData(ports: VmPorts, vm: ComputeNode): Promise<Buffer | undefined> {
   return readUserData(ports, vm).catch(ignoreMissingSecret);
+}
+
+/** A disk that the VM returns to gets what it had. A missing Secret must not hold up the abort that gives an attempt up. */
+export async function readRebuiltUserData(
+  ports: VmPorts,
+  vm: ComputeNode,
+  data: Secret['data'],
+): Promise<Buffer | undefined> {
+  const isNew = isImporting(vm) && vm.status?.root?.abortedId === undefined;
+  const kept = isNew ? undefined : decodeUserData(data, keptKeyOf(idOf(currentBuild(vm))));
+  return kept ?? (await (isStoppingForRebuild(vm) || !isNew ? findUserData : readUserData)(ports, vm));
 }
 
 function ignoreMissingSecret(error: unknown): undefined {

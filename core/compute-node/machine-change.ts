@@ -6,7 +6,7 @@
 
 import type { Allocation, Machine, Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
-import { type Build } from '../../crds/compute/rebuild.ts';
+import type { Build } from '../../crds/compute/rebuild.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';

@@ -28,7 +28,7 @@ import { findUndoProblem } from '../../../core/compute-node/restore/undo-check.t
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { parseObject } from '../../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import { type EarlierDisks } from '../../../crds/compute/recovery.ts';
+import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';

@@ -6,10 +6,10 @@ import { backupToRestore } from '../backup/restored-vm.ts';
 import { networkModeOf } from '../defaults.ts';
 import { toDefinition } from '../definition.ts';
 import { NEW_DISK_ONCE, REPLACED_ANNOTATION, ROOT_DISK_ANNOTATION } from '../names.ts';
+import { identifyImage } from '../rebuild/source.ts';
 import { lineageOf } from '../restore/lineage.ts';
 import { recordSshKeys } from '../ssh-keys.ts';
 import { renderMover } from './moves.ts';
-import { identifyImage } from './owner.ts';
 import { chooseDiskOutcome } from './release.ts';
 import { bindChoice, chooseKeptDisk, type EarlierDisk, looksForKeptDisk, withKeptDisk } from './take-back.ts';
 

@@ -6,11 +6,11 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateList } from '../../util/truncate.ts';
 import { requestedStorageOf } from '../defaults.ts';
 import { NEW_DISK_ONCE, REPLACED_ANNOTATION, ROOT_DISK_ANNOTATION } from '../names.ts';
+import { identifyImage } from '../rebuild/source.ts';
 import { hasOtherAddress } from '../static-addresses.ts';
 import { type Disk, type DiskRejection, describeHolder, usesExistingDisk } from './disk.ts';
 import { directoryNodeOf } from './kept-disk.ts';
 import { isMover } from './mover.ts';
-import { identifyImage } from './owner.ts';
 
 /** A disk whose last VM had the new one's namespace and name. It has a `disk`, a ComputeDisk, or both. */
 export interface EarlierDisk {

@@ -3,30 +3,20 @@
  * beside it are carried over either way. They go on, so the VM's backups stay its own, and `status.restore` stays too.
  */
 import type { Placement } from '../../../crds/compute/allocation.ts';
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
-import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { toTargetPlacement } from '../migration/peer.ts';
 import type { PlacedVm } from '../observation.ts';
-import { pendingCarry, withCarry } from '../restore/carry.ts';
+import { withCarry } from '../restore/carry.ts';
 import { recordDisks } from '../restore/in-place.ts';
 import type { Identity } from '../restore/new-placement.ts';
 import { listPlacedDisks } from '../restore/record.ts';
-import { isGood, settleRoot, toPreviousDisk } from './record.ts';
+import { isGood, isUnusedAttempt, settleRoot, toPreviousDisk } from './record.ts';
 import { powerForNewPod } from './request.ts';
-import { currentBuild, idOf, isFilling, isImporting } from './source.ts';
+import { currentBuild, idOf, isImporting } from './source.ts';
 import { wantedBuild } from './state.ts';
 
 type Status = PlacedVm['status'];
-
-/** True if the VM has put nothing on its root disk that the one it has left lacks. Once data disks are on it, a guest may have written unseen. */
-export function isUnusedAttempt(vm: ComputeNode): boolean {
-  const earlier = vm.status?.recovery?.earlier;
-  if (!isFilling(vm) || earlier === undefined) return false;
-  const hasFiles = earlier.dataDiskFiles !== undefined || listBesideRoot(earlier.placement.machine).length > 0;
-  return pendingCarry(vm) !== undefined || !hasFiles;
-}
 
 function onDisk({ status }: PlacedVm, disk: EarlierDisks, placedAt: string): Status {
   const { instanceId, adoptedBy, diskId, claimName } = disk.placement;

@@ -9,7 +9,7 @@ import type { PowerCommand } from '../commands.ts';
 import { toDefinition } from '../definition.ts';
 import { largerTargetGiB } from '../disks/growth.ts';
 import type { KeptDisk } from '../disks/kept-disk.ts';
-import { identifyImage, originOf } from '../disks/owner.ts';
+import { originOf } from '../disks/owner.ts';
 import { hashMachines } from '../machine-change.ts';
 import { holdsNode } from '../migration/node-disks.ts';
 import { DISK_CONTAINER } from '../names.ts';
@@ -25,7 +25,7 @@ import { deservesWarningEvent } from '../warnings.ts';
 import { findKeptDisk, toRebuiltStatus } from './exchange.ts';
 import { markReady, recordRoot, settleRoot } from './record.ts';
 import { applyAbort, applyRetry, cancelRebuild, followRebuild, rebuildForRequest, undoesRebuild } from './request.ts';
-import { builtSpec, describeImage } from './source.ts';
+import { builtSpec, describeImage, identifyImage } from './source.ts';
 import { isSpent } from './spent.ts';
 import { rebuildStateOf } from './state.ts';
 

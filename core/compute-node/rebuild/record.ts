@@ -5,10 +5,11 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { Build, PreviousDisk, RootStatus } from '../../../crds/compute/rebuild.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
+import { listBesideRoot } from '../disks/data-disk-kinds.ts';
 import { diskName, rootDiskOf } from '../disks/disk.ts';
 import { pendingCarry } from '../restore/carry.ts';
 import { recordInitialAddresses } from '../static-addresses.ts';
-import { allowsRebuild, buildOf, currentBuild, idOf, imageIdOf } from './source.ts';
+import { allowsRebuild, buildOf, currentBuild, idOf, imageIdOf, isFilling } from './source.ts';
 
 /** Returns the new `status.root`. */
 export function recordRoot(vm: ComputeNode): RootStatus | undefined {
@@ -48,6 +49,14 @@ export const nameOf = (vm: ComputeNode, { instanceId, diskId, claimName }: Previ
 export function listRebuildDisks(vm: ComputeNode): string[] {
   const { previous, spentDisks = [] } = settleRoot(vm) ?? {};
   return previous === undefined ? spentDisks : [nameOf(vm, previous), ...spentDisks];
+}
+
+/** True if the VM has put nothing on its root disk that the one it has left lacks. Once data disks are on it, a guest may have written unseen. */
+export function isUnusedAttempt(vm: ComputeNode): boolean {
+  const earlier = vm.status?.recovery?.earlier;
+  if (!isFilling(vm) || earlier === undefined) return false;
+  const hasFiles = earlier.dataDiskFiles !== undefined || listBesideRoot(earlier.placement.machine).length > 0;
+  return pendingCarry(vm) !== undefined || !hasFiles;
 }
 
 export const isGood = ({ wasReady, isAborted }: Build): boolean => wasReady === true && !isAborted;

@@ -2,7 +2,7 @@
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, Power } from '../../../crds/compute/compute-node-status.ts';
-import { type Cause } from '../../cause.ts';
+import type { Cause } from '../../cause.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../observation.ts';

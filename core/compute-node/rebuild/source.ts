@@ -1,9 +1,16 @@
 /** The image and user data that a VM's spec names, and those that its root disk has. */
 import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
+import type { VmImage } from '../../../crds/compute/image.ts';
 import type { Build } from '../../../crds/compute/rebuild.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
-import { identifyImage } from '../disks/owner.ts';
+
+/** A hash, because a node's report has the owners of all its disks. A mirror of a file is the same image. */
+export function identifyImage({ containerDisk, url, sha256, empty, backup }: VmImage = {}): string | undefined {
+  // The backup comes last, because `kubectl apply` keeps it beside the image of the manifest.
+  const source = containerDisk ?? (url && sha256) ?? (empty ? 'empty' : backup && `backup ${backup}`);
+  return source && shortHash(source);
+}
 
 export const allowsRebuild = ({ spec }: ComputeNode): boolean => spec.root.onImageChange === 'Rebuild';
 

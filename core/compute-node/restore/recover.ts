@@ -15,7 +15,7 @@ import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun, otherSideOf } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced, type PlacedVm, type StoredVm, type Vm, type VmObservation } from '../observation.ts';
-import { isUnusedAttempt } from '../rebuild/exchange.ts';
+import { isUnusedAttempt } from '../rebuild/record.ts';
 import { isImporting } from '../rebuild/source.ts';
 import { hasPreparedVolumes } from './advance.ts';
 import { pendingCarry } from './carry.ts';

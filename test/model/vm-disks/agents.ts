@@ -13,6 +13,7 @@ import {
   type VmDefinition,
 } from '../../../core/compute-node/protocol.ts';
 import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import {
@@ -72,6 +73,20 @@ export function runCleanup(cluster: Cluster, { metadata, spec }: Pod) {
   if (volume && (command[0] === 'rm' || volume.data === undefined)) destroy(cluster, volume);
 }
 
+function boot(cluster: Cluster, vm: ComputeNode, pod: Pod, volume: Volume, definition: VmDefinition) {
+  const { world } = cluster;
+  const guest = world.guestOf(vm);
+  const { phase, cause, message } = vm.status?.recovery ?? {};
+  if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
+  // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
+  const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
+  if (!isOvertaken) checkDataFiles(world, guest, volume, definition);
+  const isRebuilt = checkRebuiltBoot(cluster, vm, pod, volume);
+  if (!isOvertaken && !isRebuilt) checkBoot(world, guest, volume);
+  volume.bootCount++;
+  world.write(volume);
+}
+
 export function runVmAgent(cluster: Cluster, pod: Pod) {
   const { world, api } = cluster;
   const { namespace = '', labels } = pod.metadata;
@@ -102,17 +117,7 @@ export function runVmAgent(cluster: Cluster, pod: Pod) {
     volume.data === undefined ? !requireDisk && !request.transfer && !isBroken : !volume.transfer?.hasYielded;
   const isRunning = hasDisk && request.state === 'Running';
   recordPower(cluster, pod, guest, isRunning);
-  if (isRunning && before?.state !== 'running') {
-    const { phase, cause, message } = vm.status?.recovery ?? {};
-    if (phase === 'Cancelled' && cause && message) guest.promised = undefined;
-    // An undo can arrive after the boot was requested. The guest is then shut down again, and the promise stands.
-    const isOvertaken = phase === 'Pending' && cause === 'Undo' && guest.returnsTo.has(volume.data ?? '');
-    if (!isOvertaken) checkDataFiles(world, guest, volume, definition);
-    const isRebuilt = checkRebuiltBoot(cluster, vm, pod, volume);
-    if (!isOvertaken && !isRebuilt) checkBoot(world, guest, volume);
-    volume.bootCount++;
-    world.write(volume);
-  }
+  if (isRunning && before?.state !== 'running') boot(cluster, vm, pod, volume, definition);
   const { data, files, bootCount } = volume;
   if (request.snapshot && data && !world.sent.has(request.snapshot.id))
     world.sent.set(request.snapshot.id, { data, files, bootCount, at: new Date().toISOString() });

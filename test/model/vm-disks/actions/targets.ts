@@ -4,7 +4,7 @@ import { isMover } from '../../../../core/compute-node/disks/mover.ts';
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import * as types from '../../../../kubernetes/resource-types.ts';
 import type { Cluster, Machine } from '../cluster.ts';
-import { type World } from '../world.ts';
+import type { World } from '../world.ts';
 
 type Outcome = string | false | undefined;
 

@@ -1,7 +1,7 @@
 /** Waits, and crashes of the controller. */
 import { vi } from 'vitest';
 import { type Cluster, POD_GC_MS } from '../cluster.ts';
-import { type Actions } from './targets.ts';
+import type { Actions } from './targets.ts';
 
 /** No controller runs in the time that is skipped, so they first get the moment that they need to see a node go. */
 export function passTime({ world }: Cluster, minutes: number) {
