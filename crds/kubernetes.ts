@@ -148,6 +148,9 @@ export interface Node extends KubernetesObject {
     addresses?: NodeAddress[];
     allocatable?: Record<string, string>;
     nodeInfo?: { kubeletVersion?: string };
+    images?: { names?: string[] | null }[];
+    /** Only in the controller's cache, instead of `images`. */
+    imageKeys?: string;
   };
 }
 

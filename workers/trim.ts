@@ -6,6 +6,7 @@
 
 import { ARGO_CD_PREFIX } from '../core/argocd/prune-protection.ts';
 import { WORLD_ANNOTATION } from '../core/backups/worlds/observation.ts';
+import { imageKeysOf } from '../core/prewarm/node-images.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../core/well-known-keys.ts';
@@ -110,6 +111,7 @@ export function trimNode({ metadata, spec, status }: Node): Node {
     status: {
       conditions: ready === undefined ? [] : [{ type: 'Ready', status: ready.status }],
       addresses: status?.addresses,
+      imageKeys: imageKeysOf({ status }),
       nodeInfo: status?.nodeInfo && { kubeletVersion: status.nodeInfo.kubeletVersion },
     },
   };

@@ -28,7 +28,7 @@ async function sync({ user = undefined as number | undefined, limits = [] as obj
   const pods = new PullPods(ports as never, { namespace: 'ns' } as never, new AbortController().signal);
   const job = { ...JOB, user } as never;
   await pods.sync(job, [PULL]);
-  const containers = created.flatMap(({ spec }) => [...spec.initContainers!, ...spec.containers]);
+  const containers = created.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);
   return { containers, result: pods.resultOf(job, PULL) };
 }
 
@@ -40,7 +40,7 @@ it.each([
   ['nobody if there is neither', {}, 65_534],
 ])('a pull pod runs as %s', async (_title, options, runAsUser) => {
   const expected = { securityContext: { runAsUser, runAsNonRoot: true } };
-  expect((await sync(options)).containers).toMatchObject([expected, expected, expected]);
+  expect((await sync(options)).containers).toMatchObject([expected, expected]);
 });
 
 it('takes the user of the main container, but never root', () => {
@@ -55,12 +55,20 @@ it.each([
   [[{ type: 'Pod', min: { cpu: '100m' }, max: { cpu: '300m' } }], '50m', '150m'],
 ])('with the limits %j, each container requests %s and may use %s', async (limits, request, limit) => {
   const expected = { resources: { requests: { cpu: request }, limits: { cpu: limit } } };
-  expect((await sync({ limits })).containers).toMatchObject([expected, expected, expected]);
+  expect((await sync({ limits })).containers).toMatchObject([expected, expected]);
+});
+
+it("needs no other image, and replaces the image's entrypoint", async () => {
+  const command = ['/holdfast-only-pulls-this-image'];
+  expect((await sync({})).containers).toMatchObject([
+    { image: 'a', command },
+    { image: 'b', command },
+  ]);
 });
 
 it('names a refusal', async () => {
   const admit = () => {
     throw new ApiError('images must be signed', { reason: 'forbidden', status: 403, sent: true });
   };
-  expect((await sync({ admit })).result).toEqual({ message: 'the pull pod was rejected: images must be signed' });
+  expect((await sync({ admit })).result).toEqual({ refused: 'images must be signed', mayPass: false });
 });

@@ -39,8 +39,9 @@ export class PullPods {
     if (pod !== undefined) return readPullResult(pod);
     const rejection = this.#rejections.get(name);
     if (rejection === undefined) return 'pulling';
-    const willFreeQuota = rejection.includes('exceeded quota') && this.#list().some((each) => !isTerminating(each));
-    return willFreeQuota ? 'postponed' : { message: `the pull pod was rejected: ${rejection}` };
+    const isQuotaFull = rejection.includes('exceeded quota');
+    const willFreeQuota = isQuotaFull && this.#list().some((each) => !isTerminating(each));
+    return willFreeQuota ? 'postponed' : { refused: rejection, mayPass: isQuotaFull };
   }
 
   async sync(job: PullJob, active: ActivePull[]): Promise<void> {

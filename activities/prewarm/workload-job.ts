@@ -36,7 +36,7 @@ export async function forgetUnfinishedPulls(ports: PrewarmPorts, key: PrewarmKey
   const name = getWorkload(ports, key)?.status?.updateRevision ?? '';
   const revision = ports.stores.controllerRevisions.get({ namespace: key.namespace, name });
   if (revision !== undefined)
-    await saveRecord(ports, revision, { ...readRecord(revision), active: [], failed: [] }, signal);
+    await saveRecord(ports, revision, { loaded: readRecord(revision).loaded, active: [], failed: [] }, signal);
 }
 
 async function saveRecord(

@@ -3,7 +3,7 @@ import type { Container } from '../../crds/kubernetes.ts';
 import { ownSpecOf } from './own-containers.ts';
 import { unpin } from './pinned-images.ts';
 
-function normalizeImage(image: string): string {
+export function normalizeImage(image: string): string {
   let rest = image.replace(/^docker:\/\//, '').replace(/^docker-pullable:\/\//, '');
   rest = rest.replace(/^(index\.)?docker\.io\//, '').replace(/^library\//, '');
   const [name = '', digest] = rest.split('@');

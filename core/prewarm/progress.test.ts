@@ -32,6 +32,7 @@ function run(count: number, resultOf: (index: number) => PullResult, settings: P
 
 it.each<[string, PullResult, number]>([
   ['an error', { message: 'not found' }, 3],
+  ['a refusal', { refused: 'forbidden' }, 3],
   ['a timeout', 'pulling', 3],
   ['a missing path', { message: 'no directory', isFatal: true }, 1],
 ])('starts no further node after %s', (_name, result, attempts) => {
@@ -44,6 +45,16 @@ it('tries the other nodes with continue', () => {
     parallelism: 1,
   });
   expect(result).toMatchObject({ succeeded: 4, failed: 1 });
+});
+
+it.each([
+  [false, 1],
+  [true, 3],
+])('stores refusals apart from failures if the job may go on (mayPass: %s)', (mayPass, attempts) => {
+  const { job, progress, ...result } = run(25, () => ({ refused: 'forbidden', mayPass }), { onRefusal: 'continue' });
+  expect(result).toEqual({ phase: 'Succeeded', desired: 25, succeeded: 0, failed: 0, attempts });
+  expect(progress.refused).toEqual({ nodes: job.nodes, message: 'forbidden' });
+  expect(readRecord(revisionWith(formatRecord(revisionWith(''), progress)), job.nodes)).toEqual(progress);
 });
 
 it('forgets the failure of a node that is no longer Ready', () => {

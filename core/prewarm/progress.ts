@@ -3,7 +3,7 @@ import type { ActivePull } from '../../crds/image-loader.ts';
 import { backoffMs } from '../util/backoff.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
-import type { PullError, PullJob, PullProgress, PullSettings, PullSummary } from './types.ts';
+import type { PullError, PullJob, PullProgress, PullRefusal, PullSettings, PullSummary } from './types.ts';
 
 export const NO_PROGRESS: PullProgress = { loaded: [], active: [], failed: [] };
 
@@ -14,7 +14,7 @@ const RETRY_DELAY_MS = 2_000;
 const MAX_RETRY_DELAY_MS = 60_000;
 
 /** `postponed`: the pod has to wait for quota, which costs no attempt. */
-export type PullResult = 'pulling' | 'pulled' | 'postponed' | PullError;
+export type PullResult = 'pulling' | 'pulled' | 'postponed' | PullRefusal | PullError;
 
 interface PullObservation {
   resultOf(pull: ActivePull): PullResult;
@@ -30,8 +30,8 @@ export const isPausedByFailure = ({ onFailure }: Pick<PullSettings, 'onFailure'>
 const mayStartNodes = (job: Scope, progress: PullProgress): boolean =>
   !isPausedByFailure(job, progress) && progress.failed.length < MAX_FAILED_NODES;
 
-function findPendingNodes({ nodes }: Scope, { loaded, active, failed }: PullProgress): string[] {
-  const started = new Set([...loaded, ...[...active, ...failed].map(({ node }) => node)]);
+function findPendingNodes({ nodes }: Scope, { loaded, active, failed, refused }: PullProgress): string[] {
+  const started = new Set([...loaded, ...(refused?.nodes ?? []), ...[...active, ...failed].map(({ node }) => node)]);
   return nodes.filter((node) => !started.has(node));
 }
 
@@ -42,7 +42,7 @@ export function summarizePulls(job: Scope, progress: PullProgress): PullSummary 
   const outcome = failed.length > 0 ? 'Failed' : 'Succeeded';
   return {
     phase: isPulling ? 'Pulling' : outcome,
-    desired: loaded.length + active.length + failed.length + pending,
+    desired: loaded.length + active.length + failed.length + (progress.refused?.nodes.length ?? 0) + pending,
     succeeded: loaded.length,
     failed: failed.length,
   };
@@ -61,7 +61,7 @@ export function advancePulls(
   const leftOut = new Set(job.leftOut?.map(({ node }) => node));
   const mayPull = ({ node }: { node: string }): boolean => isNodeReady(node) && !leftOut.has(node);
   const failed = progress.failed.filter(mayPull);
-  const next: PullProgress = { loaded: [...progress.loaded], active: [], failed };
+  const next: PullProgress = { ...progress, loaded: [...progress.loaded], active: [], failed };
   for (const pull of progress.active.filter(mayPull)) {
     const { node, attempt } = pull;
     const result = resultWithinTimeout(job, pull, observation);
@@ -69,7 +69,13 @@ export function advancePulls(
     if (result === 'pulled') next.loaded.push(node);
     else if (result === 'pulling') next.active.push(pull);
     else if (result === 'postponed') next.active.push({ node, attempt, startTime });
-    else if (attempt < job.attempts && !result.isFatal) next.active.push({ node, attempt: attempt + 1, startTime });
+    else if (attempt < job.attempts && ('refused' in result ? result.mayPass : !result.isFatal))
+      next.active.push({ node, attempt: attempt + 1, startTime });
+    else if ('refused' in result)
+      next.refused = {
+        nodes: [...(next.refused?.nodes ?? []), node],
+        message: truncateText(result.refused, MAX_MESSAGE_LENGTH),
+      };
     else failed.push({ ...result, node, message: truncateText(result.message, MAX_MESSAGE_LENGTH) });
   }
   const free = mayStartNodes(job, next) ? Math.max(0, job.parallelism - next.active.length) : 0;
@@ -82,11 +88,13 @@ export function advancePulls(
 }
 
 function resultWithinTimeout(
-  { timeoutSeconds }: PullSettings,
+  { timeoutSeconds, onRefusal }: PullSettings,
   pull: ActivePull,
   { resultOf, nowMs }: PullObservation,
 ): PullResult {
   const result = resultOf(pull);
+  if (typeof result === 'object' && 'refused' in result && onRefusal === undefined)
+    return { message: `the pull pod was rejected: ${result.refused}` };
   const isOverdue = result === 'pulling' && nowMs >= parseTimestampMs(pull.startTime) + timeoutSeconds * 1000;
   return isOverdue ? { message: `the pull did not finish within ${timeoutSeconds} s` } : result;
 }

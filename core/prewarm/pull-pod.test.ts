@@ -6,6 +6,7 @@ const statuses = (state: ContainerState, containerID?: string) => [
   { name: 'pull-0', image: 'tools:1', imageID: '', ready: false, restartCount: 0, state, containerID },
 ];
 const exited = (exitCode: number): PodStatus => ({ containerStatuses: statuses({ terminated: { exitCode } }, 'id') });
+const waitingFor = (reason: string): PodStatus => ({ containerStatuses: statuses({ waiting: { reason } }) });
 const error = (text: string) => expect.objectContaining({ message: expect.stringContaining(text) });
 const PATHS = ['/maps', '/rules'];
 
@@ -23,6 +24,10 @@ it.each<[string, PodStatus, unknown, string[]?]>([
     { phase: 'Failed', reason: 'Evicted', containerStatuses: statuses({ terminated: { exitCode: 137 } }) },
     error('Evicted'),
   ],
+  ['a container that CRI-O could not create', waitingFor('CreateContainerError'), 'pulled'],
+  ['a check that could not be created', waitingFor('CreateContainerError'), error('CreateContainerError'), PATHS],
+  ['an image that may not be pulled', waitingFor('ErrImageNeverPull'), error('ErrImageNeverPull')],
+  ['a full node', { phase: 'Failed', reason: 'OutOfpods', message: 'no room' }, { refused: 'OutOfpods: no room' }],
   ['a running check', { containerStatuses: statuses({ running: {} }, 'id') }, 'pulling', PATHS],
   ['a passed check', exited(0), 'pulled', PATHS],
   ['a missing path', exited(65), error('path /rules'), PATHS],

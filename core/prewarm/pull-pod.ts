@@ -44,6 +44,25 @@ for path; do
 done`;
 
 const STARTING_REASONS: ReadonlySet<string> = new Set(['', 'ContainerCreating', 'PodInitializing']);
+/**
+ * No image has this file, so nothing of the game runs. containerd creates the container and reports a `StartError`.
+ * CRI-O looks for the file earlier, and reports a `CreateContainerError`.
+ */
+const NO_COMMAND = '/holdfast-only-pulls-this-image';
+/** The kubelet gets to these steps only once it has the image. */
+const AFTER_PULL_REASONS: ReadonlySet<string> = new Set([
+  'CreateContainerConfigError',
+  'CreateContainerError',
+  'RunContainerError',
+]);
+/** With any other reason, such as `OutOfpods`, the kubelet has not admitted the pod. An eviction may mean a full disk. */
+const INTERRUPTED_REASONS: ReadonlySet<string> = new Set([
+  'Evicted',
+  'Preempting',
+  'DeadlineExceeded',
+  'Terminated',
+  'NodeShutdown',
+]);
 
 export interface PullPodOptions {
   namespace: string;
@@ -80,6 +99,8 @@ export function buildPullPod(
     resources: fitToLimitRanges(NEEDS, { limitRanges: perContainer(limitRanges, job.images.length) }),
     securityContext: { ...RESTRICTED_SECURITY_CONTEXT, runAsUser: user },
   };
+  const needsBusybox = job.images.some(({ directories }) => directories !== undefined);
+  const annotations = { [PULL_POD_KEY]: workflowId };
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -87,7 +108,7 @@ export function buildPullPod(
       namespace,
       name: pullPodName(job, pull),
       labels: { [PULL_POD_KEY]: 'true' },
-      annotations: withEvictableVolumes({ [PULL_POD_KEY]: workflowId }, [BUSYBOX_VOLUME.name]),
+      annotations: needsBusybox ? withEvictableVolumes(annotations, [BUSYBOX_VOLUME.name]) : annotations,
       ownerReferences: [{ ...job.owner, controller: true }],
     }),
     spec: {
@@ -98,8 +119,10 @@ export function buildPullPod(
       terminationGracePeriodSeconds: 1,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      volumes: [BUSYBOX_VOLUME],
-      initContainers: [{ ...buildBusyboxInstaller(busyboxImage), ...fitted }],
+      ...(needsBusybox && {
+        volumes: [BUSYBOX_VOLUME],
+        initContainers: [{ ...buildBusyboxInstaller(busyboxImage), ...fitted }],
+      }),
       containers: job.images.map((image, index) => ({ ...buildContainer(image, index), ...fitted })),
     },
   };
@@ -109,10 +132,13 @@ const buildContainer = ({ directories, ...image }: PullImage, index: number): Co
   name: `${CONTAINER_PREFIX}${index}`,
   ...image,
   ...(directories === undefined
-    ? { command: [BUSYBOX, 'true'] }
-    : { command: [BUSYBOX, 'sh', '-c', CHECK_DIRECTORIES, 'check'], args: directories }),
+    ? { command: [NO_COMMAND] }
+    : {
+        command: [BUSYBOX, 'sh', '-c', CHECK_DIRECTORIES, 'check'],
+        args: directories,
+        volumeMounts: [{ ...BUSYBOX_MOUNT, readOnly: true }],
+      }),
   workingDir: '/',
-  volumeMounts: [{ ...BUSYBOX_MOUNT, readOnly: true }],
 });
 
 export function readPullResult(stored: Pod): PullResult {
@@ -127,17 +153,20 @@ export function readPullResult(stored: Pod): PullResult {
   );
   if (results.every((result) => result === 'pulled')) return 'pulled';
   if (isTerminal(pod) && reason !== undefined)
-    return { message: `the pull pod failed: ${joinDetails(reason, message)}` };
+    return INTERRUPTED_REASONS.has(reason)
+      ? { message: `the pull pod failed: ${joinDetails(reason, message)}` }
+      : { refused: joinDetails(reason, message) };
   const error = [...initContainerStatuses.map(findContainerError), ...results].find((each) => typeof each === 'object');
   return error ?? (isTerminal(pod) ? { message: 'the pull pod ended before its containers started' } : 'pulling');
 }
 
 function readContainerResult({ image = '', args }: Container, status: ContainerStatus | undefined): PullResult {
   if (status === undefined) return 'pulling';
-  const { running, terminated } = status.state ?? {};
+  const { running, terminated, waiting } = status.state ?? {};
   const directories = itemsOf(args);
   // A container that was created proves the pull, even if it could not run.
-  if (terminated?.exitCode === 0 || (directories.length === 0 && (running || status.containerID))) return 'pulled';
+  const hasImage = running || status.containerID || AFTER_PULL_REASONS.has(waiting?.reason ?? '');
+  if (terminated?.exitCode === 0 || (directories.length === 0 && hasImage)) return 'pulled';
   const missing = directories[(terminated?.exitCode ?? 0) - FIRST_PATH_EXIT_CODE];
   if (missing === undefined) return findContainerError({ ...status, image }) ?? 'pulling';
   return {

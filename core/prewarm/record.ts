@@ -19,8 +19,10 @@ export const RECORD_ANNOTATION = 'holdfast.dev/prewarm-progress';
  */
 const hashNode = (node: string): string => (node.startsWith('#') ? node : `#${shortHash(node)}`);
 
-export const formatRecord = ({ revision }: ControllerRevision, progress: PullProgress): string =>
-  JSON.stringify({ revision, ...progress, loaded: progress.loaded.map(hashNode) });
+export function formatRecord({ revision }: ControllerRevision, progress: PullProgress): string {
+  const refused = progress.refused && { ...progress.refused, nodes: progress.refused.nodes.map(hashNode) };
+  return JSON.stringify({ revision, ...progress, loaded: progress.loaded.map(hashNode), refused });
+}
 
 /**
  * Resolves the hashes of `nodes` to their names. A malformed record counts as none. So does the record of an earlier
@@ -32,9 +34,15 @@ export function readRecord(revision: ControllerRevision, nodes: string[] = []): 
   const names = Map.groupBy(nodes, hashNode);
   const withNode = (list: unknown): unknown[] =>
     itemsOf(list).filter((item) => typeof fieldsOf(item).node === 'string');
+  const resolve = (hashes: unknown): string[] =>
+    [...new Set(itemsOf(hashes).map(String))].flatMap((hash) => names.get(hash) ?? hash);
+  const refused = fieldsOf(record.refused);
   return {
-    loaded: [...new Set(itemsOf(record.loaded).map(String))].flatMap((hash) => names.get(hash) ?? hash),
+    loaded: resolve(record.loaded),
     active: withNode(record.active) as PullProgress['active'],
     failed: withNode(record.failed) as PullProgress['failed'],
+    ...(typeof refused.message === 'string' && {
+      refused: { nodes: resolve(refused.nodes), message: refused.message },
+    }),
   };
 }

@@ -16,6 +16,8 @@ export interface PullSettings {
   attempts: number;
   /** With `pause`, no further node starts after a failure. */
   onFailure: 'pause' | 'continue';
+  /** With `continue`, a node whose pull pod is refused is stored in `refused`. Otherwise it has failed. */
+  onRefusal?: 'continue';
 }
 
 export interface LeftOutNode {
@@ -46,11 +48,20 @@ export interface PullError {
   isFatal?: true;
 }
 
+/** The API server or the kubelet has refused the pull pod, which says nothing about the image. */
+export interface PullRefusal {
+  refused: string;
+  /** A full quota may have room at the next attempt. */
+  mayPass?: boolean;
+}
+
 export interface PullProgress {
   /** Node names. In a workload, a hash stands for a node that has no pod left to update. */
   loaded: string[];
   active: ActivePull[];
   failed: (PullError & { node: string })[];
+  /** The nodes that can get no pull pod, named as in `loaded`, and the latest reason. */
+  refused?: { nodes: string[]; message: string };
 }
 
 export interface PullSummary {
