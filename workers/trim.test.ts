@@ -86,7 +86,7 @@ describe('nodes', () => {
     const nodes = new ObjectStore<Node>({ trim: trimNode });
     nodes.apply('ADDED', aNode());
     expect(summarizeNodes({ nodes } as unknown as Stores, [podOf([])])).toEqual({
-      'node-1': { ready: true, deletionCost: '5', zone: 'a', kubeletVersion: 'v1.31.4' },
+      'node-1': { ready: true, imageKeys: expect.any(String), deletionCost: '5', zone: 'a', kubeletVersion: 'v1.31.4' },
     });
   });
 

@@ -15,6 +15,7 @@ import {
   advancePulls,
   describePullFailure,
   describePulls,
+  describeRefusal,
   isPausedByFailure,
   summarizePulls,
 } from '../../core/prewarm/progress.ts';
@@ -101,7 +102,9 @@ function recordEvents({ recorder }: PrewarmPorts, { subject, job, progress }: St
     `${job.images.map(({ image }) => image).join(', ')} on ${count} ${count === 1 ? 'node' : 'nodes'}`;
   const wasPulling = progress.active.length > 0;
   if (!wasPulling && phase === 'Pulling') record('Normal', 'ImageLoading', `Pulling ${onNodes(desired - succeeded)}.`);
-  if (wasPulling && phase === 'Succeeded') record('Normal', 'ImageLoaded', `Pulled ${onNodes(succeeded)}.`);
+  if (wasPulling && phase === 'Succeeded' && succeeded > 0)
+    record('Normal', 'ImageLoaded', `Pulled ${onNodes(succeeded)}.`);
+  if (!progress.refused && next.refused) record('Warning', 'PullPodRefused', describeRefusal(next.refused));
   if (progress.failed.length === 0 && next.failed.length > 0)
     record('Warning', 'ImageNotFound', describePullFailure(next));
 }

@@ -1,7 +1,9 @@
 /** Reads and writes the prewarm progress of a workload. */
 import { formatRecord, RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
+import { readRequest } from '../../core/prewarm/request.ts';
 import type { PullProgress } from '../../core/prewarm/types.ts';
-import { findPrewarmTarget, mayPrewarm, resolveWorkloadPrewarm } from '../../core/prewarm/workload-job.ts';
+import { findPrewarmTarget, resolveWorkloadPrewarm } from '../../core/prewarm/workload-job.ts';
+import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -9,22 +11,34 @@ import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import { listControlled } from '../ports.ts';
 import { workloadStoreOf } from '../workload/kinds.ts';
 import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
-import { isCachedNodeReady, type PrewarmPorts, type StoredJob } from './ports.ts';
+import { type PrewarmPorts, type StoredJob } from './ports.ts';
 import type { PrewarmKey } from './types.ts';
 
 const getWorkload = ({ stores }: PrewarmPorts, key: PrewarmKey): GameWorkload | undefined =>
   key.kind === 'ImageLoader' ? undefined : workloadStoreOf(stores, key.kind).get(key);
 
+export function findTarget({ stores }: PrewarmPorts, workload: GameWorkload): string | undefined {
+  const { metadata, status } = workload;
+  const update = stores.controllerRevisions.get({ namespace: metadata.namespace, name: status?.updateRevision ?? '' });
+  return findPrewarmTarget(workload, readRequest(update));
+}
+
 export function getWorkloadJob(ports: PrewarmPorts, key: PrewarmKey): StoredJob | undefined {
   const workload = getWorkload(ports, key);
-  if (workload === undefined || !mayPrewarm(workload)) return undefined;
+  const target = workload && findTarget(ports, workload);
+  if (workload === undefined || target === undefined) return undefined;
   const prewarm = resolveWorkloadPrewarm({
     workload,
     controllerRevisions: listControlled(ports.stores.controllerRevisions, workload),
     pods: listControlled(ports.stores.pods, workload),
-    target: findPrewarmTarget(workload),
+    target,
     stable: workload.status?.currentRevision,
-    isNodeReady: (node) => isCachedNodeReady(ports, node),
+    update: workload.status?.updateRevision,
+    nodeOf(name) {
+      const node = ports.stores.nodes.get({ name });
+      return node && summarizeNode(node);
+    },
+    nowMs: ports.nowMs(),
   });
   if (prewarm === undefined || prewarm.problem !== undefined) return undefined;
   const { job, progress, revision } = prewarm;

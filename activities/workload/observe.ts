@@ -5,6 +5,7 @@ import { hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { type Attempt, OBSERVE_HEARTBEAT_MS, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
+import { requestPulls } from '../prewarm/request-pulls.ts';
 import { ChangeNotifier } from './change-notifier.ts';
 import { buildEmptyObservation, buildObservation, hashTriggerAnnotations } from './observation.ts';
 import { findPendingEdit } from './pending-edit.ts';
@@ -79,6 +80,7 @@ async function observeIfReady(
   if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
   const { observed } = result;
   const plan = makePlan(ports, request.key, observed);
+  await requestPulls(ports, plan, signal);
   const { asOfMs } = observed;
   const changedAtMs = isStillWaitingForHooks(request, observed, plan) ? Number.NEGATIVE_INFINITY : asOfMs;
   const decision = decideWait(request, observed, plan, { changedAtMs, startedAtMs: asOfMs });
@@ -133,6 +135,7 @@ export async function waitForObservation(
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
       const { observed } = result;
       const plan = planOf(observed);
+      await requestPulls(ports, plan, signal);
       fence = observed.fence;
       quorum = false;
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };

@@ -189,7 +189,8 @@ export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const isMoving = status?.moving === true || conditions.some(({ reason }) => reason === 'GateWaiting');
   // With claims, pods are replaced all the time.
   if (!hasOpenRollout(status)) return isMoving && status?.fleet === undefined ? 'Moving' : 'Done';
-  if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
+  if (status?.prewarm && conditions.some(({ reason }) => reason === 'Prewarming'))
+    return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
   if (conditions.some(({ reason }) => reason === 'PausedByRelease')) return 'PausedByRelease';
   const step = spec.updateStrategy?.canary?.steps?.length ? ` at step ${status?.currentStepIndex ?? 0}` : '';
   const isPaused = (status?.pauseConditions ?? []).length > 0 || spec.updateStrategy?.paused === true;

@@ -33,6 +33,15 @@ export function hasImage({ imageKeys, pods = [] }: NodeImages, wanted: PullImage
   return imageKeys?.includes(keyOf(image)) === true || pods.some((pod) => runsImage(pod, image));
 }
 
+/** The kubelet's default. An image has at least one name, so a list with fewer names is complete. */
+const MAX_LISTED_IMAGES = 50;
+
+/** Whether the node has evidently removed an image. */
+export function lacksImage(node: NodeImages, { image }: PullImage): boolean {
+  const names = node.imageKeys?.match(/\S+/g)?.length ?? MAX_LISTED_IMAGES;
+  return names < MAX_LISTED_IMAGES && !hasImage(node, { image, imagePullPolicy: 'IfNotPresent' });
+}
+
 /** The spec proves nothing, because an update in place changes it before the pull. */
 const runsImage = ({ status }: Pod, image: string): boolean =>
   [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(

@@ -107,3 +107,6 @@ export function describePullFailure({ failed }: PullProgress): string {
   const others = failed.length > 1 ? ` and ${failed.length - 1} more` : '';
   return `Prewarming failed on node ${first?.node}${others}: ${first?.message}`;
 }
+
+export const describeRefusal = ({ message }: { message: string }): string =>
+  `Pull pods are refused, so servers stop before their nodes have the new images: ${message}`;

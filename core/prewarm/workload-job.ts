@@ -2,20 +2,25 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, ControllerRevision, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { updatesInPlace } from '../kinds.ts';
 import { initContainersOf } from '../pods/containers.ts';
 import { isHeldPod } from '../pods/held-ordinals.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { sameImage } from '../pods/images.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
+import { listWorldsFor } from '../pods/worlds.ts';
 import { isAborted } from '../reasons.ts';
 import { templateOf } from '../revisions/revisions.ts';
 import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import { hasImage, lacksImage } from './node-images.ts';
 import { findUser } from './pull-pod.ts';
 import { readRecord } from './record.ts';
-import { DEFAULT_SETTINGS, isOptedIn, parsePrewarmSettings } from './settings.ts';
-import type { PullImage, PullJob, PullProgress } from './types.ts';
+import { type PullRequest, readRequest } from './request.ts';
+import { DEFAULT_SETTINGS, isOptedIn, isTurnedOff, parsePrewarmSettings } from './settings.ts';
+import type { PullImage, PullJob, PullProgress, PullSettings } from './types.ts';
 
 interface WorkloadPrewarmInput {
   workload: GameWorkload;
@@ -23,13 +28,19 @@ interface WorkloadPrewarmInput {
   pods: readonly Pod[];
   target: string | undefined;
   stable: string | undefined;
-  isNodeReady(node: string): boolean;
+  update: string | undefined;
+  nodeOf(name: string): { ready: boolean; imageKeys?: string } | undefined;
+  nowMs: number;
 }
 
 export interface WorkloadPrewarm {
   revision: ControllerRevision;
   job: PullJob;
   progress: PullProgress;
+  /** Every node pulls before any pod is updated. Otherwise the job has the nodes that the planner has requested. */
+  isEveryNodeFirst: boolean;
+  /** Whether the pod's update needs an image that its node has yet to pull. */
+  awaitsPull(pod: Pod): boolean;
   /** Names an invalid annotation. Nothing is pulled or updated until it is fixed. */
   problem?: string;
 }
@@ -37,72 +48,112 @@ export interface WorkloadPrewarm {
 /** The runtime class is included because it can select another snapshotter. */
 const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
 
-/** A cheap test that rules out most workloads. It must not throw for an object that an older CRD let through. */
-export const mayPrewarm = (workload: GameWorkload): boolean =>
+/** A pull that has not failed by then has found its image. */
+const FOUND_AFTER_MS = 10_000;
+const MAX_PARALLELISM = 100;
+
+/** It must not throw for an object that an older CRD let through. */
+const mayPullEverywhere = (workload: GameWorkload): boolean =>
   isOptedIn(workload) || workload.spec?.template?.metadata?.annotations?.[HOT_PATCH_CONFIG_ANNOTATION] !== undefined;
 
-/** The revision to pull for, according to the status. A paused rollout still pulls, so that it can resume at once. */
-export function findPrewarmTarget({ metadata, status }: GameWorkload): string | undefined {
+/** The revision to pull for, according to the status. This is cheap, and rules out most workloads. */
+export function findPrewarmTarget(workload: GameWorkload, request: PullRequest | undefined): string | undefined {
+  const { metadata, status } = workload;
+  if (isSuspended(metadata) || metadata.deletionTimestamp !== undefined) return undefined;
+  if (request?.isReturn) return request.nodes.length > 0 ? status?.currentRevision : undefined;
   const reason = findCondition(status?.conditions, 'Progressing')?.reason;
-  const isStopped = isAborted(status) || reason === 'InvalidTemplate' || isSuspended(metadata);
-  return isStopped || metadata.deletionTimestamp !== undefined ? undefined : status?.updateRevision;
+  const isStopped =
+    isAborted(status) || reason === 'InvalidTemplate' || status?.updateRevision === status?.currentRevision;
+  return isStopped || (request === undefined && !mayPullEverywhere(workload)) ? undefined : status?.updateRevision;
 }
 
-/** Undefined if there is nothing to pull. A return to the stable revision never waits for a pull. */
+/** Undefined if there is nothing to pull. A return to the stable revision pulls only what is evidently gone. */
 export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPrewarm | undefined {
-  const { workload, controllerRevisions, target, stable = '' } = input;
-  if (target === stable || !mayPrewarm(workload) || workload.spec.replicas === 0) return undefined;
+  const { workload, controllerRevisions, target, stable = '', nodeOf } = input;
+  const isReturn = target === stable;
+  if (isReturn && input.pods.every((pod) => revisionOf(pod) === stable)) return undefined;
   const revisions = new Map(controllerRevisions.map((each) => [each.metadata.name, each]));
-  const revision = revisions.get(target ?? '');
-  const template = revision && templateOf(revision);
-  if (revision === undefined || !template) return undefined;
+  const [found, update] = [revisions.get(target ?? ''), revisions.get(input.update ?? '')];
+  const template = found && templateOf(found);
+  if (found === undefined || !template) return undefined;
+  const mayKeepNodes = updatesInPlace(workload) || listWorldsFor(workload, '', template.spec).length > 0;
+  const pullsByDefault = mayKeepNodes && !isTurnedOff(workload);
+  if (!pullsByDefault && !mayPullEverywhere(workload)) return undefined;
   const pods = input.pods.filter((pod) => isActive(pod) && !isHeldPod(workload, pod));
   // The stable revision counts even without pods, because replacements are created from it.
   const changes = new Map(
     [...new Set([stable, ...pods.map(revisionOf)])].map((name) => {
       const from = revisions.get(name);
-      return [name, findContainersToPull(workload, from ? templateOf(from) : null, template)];
+      return [name, findContainersToPull(from ? templateOf(from) : null, template)];
     }),
   );
-  const containers = [...new Set([...changes.values()].flat())];
-  if (containers.length === 0) return undefined;
-  const toUpdate = pods.filter((pod) => changes.get(revisionOf(pod))?.length);
-  const nodes = [...new Set(toUpdate.flatMap(({ spec }) => spec.nodeName ?? []))].filter(input.isNodeReady).sort();
-  const settings = parsePrewarmSettings(workload);
+  const images = toPullImages([...new Set([...changes.values()].flat())], template, !isReturn);
+  const isEveryNodeFirst =
+    !isReturn && workload.spec.replicas !== 0 && (isOptedIn(workload) || images.some(({ directories }) => directories));
+  if (images.length === 0 || !(isEveryNodeFirst || pullsByDefault)) return undefined;
+  const podsByNode = Map.groupBy(pods, ({ spec }) => spec.nodeName ?? '');
+  const isOutdated = (pod: Pod): boolean => Boolean(changes.get(revisionOf(pod))?.length);
+  const needs = new Map<string, boolean>();
+  const needsImages = (name: string): boolean =>
+    needs.getOrInsertComputed(name, () => {
+      const node = { ...nodeOf(name), pods: podsByNode.get(name) ?? [] };
+      const isMissing = (image: PullImage): boolean => (isReturn ? lacksImage(node, image) : !hasImage(node, image));
+      return node.ready === true && node.pods.some(isOutdated) && images.some(isMissing);
+    });
+  // The stable revision still has the record of its own rollout, under another number.
+  const revision = isReturn && update ? { ...found, revision: update.revision } : found;
+  const progress = readRecord(revision, [...podsByNode.keys()]);
+  const settings = parsePrewarmSettings(
+    workload,
+    isEveryNodeFirst ? undefined : getNodeDefaults(progress, input.nowMs),
+  );
   const { name, uid = '' } = revision.metadata;
   const job: PullJob = {
     ...(typeof settings === 'string' ? DEFAULT_SETTINGS : settings),
     owner: { apiVersion: 'apps/v1', kind: 'ControllerRevision', name, uid },
     number: revision.revision,
-    images: toPullImages(containers, template),
+    images,
     podSpec: Object.fromEntries(Object.entries(template.spec).filter(([field]) => POD_FIELDS.includes(field))),
-    user: findUser([{ spec: template.spec }, ...pods]),
-    nodes,
+    user: findUser([{ spec: template.spec }, ...pods.slice(0, 10)]),
+    nodes: (isEveryNodeFirst ? [...podsByNode.keys()].sort() : (readRequest(update)?.nodes ?? [])).filter(needsImages),
   };
+  const excused = job.onFailure === 'continue' ? progress.failed.map(({ node }) => node) : [];
+  const settled = new Set([...progress.loaded, ...(progress.refused?.nodes ?? []), ...excused]);
+  const awaitsPull = (pod: Pod): boolean =>
+    isOutdated(pod) && !settled.has(pod.spec.nodeName ?? '') && needsImages(pod.spec.nodeName ?? '');
   return {
     revision,
     job,
-    progress: readRecord(revision, nodes),
+    progress,
+    isEveryNodeFirst,
+    awaitsPull,
     ...(typeof settings === 'string' && { problem: settings }),
   };
+}
+
+/** The request limits the pulls. Until the image is known to exist, only a few nodes try it. */
+function getNodeDefaults({ loaded, active }: PullProgress, nowMs: number): PullSettings {
+  const isFound =
+    active.every(({ attempt }) => attempt === 1) &&
+    (loaded.length > 0 || active.some(({ startTime }) => parseTimestampMs(startTime) + FOUND_AFTER_MS <= nowMs));
+  return { ...DEFAULT_SETTINGS, onRefusal: 'continue', ...(isFound && { parallelism: MAX_PARALLELISM }) };
 }
 
 const containersOf = ({ spec }: PodTemplateSpec): Container[] => [...initContainersOf(spec), ...spec.containers];
 
 /** If the pod's revision is gone, `from` is null and every image counts as new. */
-function findContainersToPull(workload: GameWorkload, from: PodTemplateSpec | null, to: PodTemplateSpec): Container[] {
+function findContainersToPull(from: PodTemplateSpec | null, to: PodTemplateSpec): Container[] {
   const before = from === null ? [] : containersOf(from);
   const hasNewImage = ({ name, image = '' }: Container): boolean =>
     !before.some((old) => old.name === name && sameImage(old.image ?? '', image));
   const config = hotPatchConfigOf(to);
   const hasNewConfig = canonicalJson(config ?? {}) !== canonicalJson((from && hotPatchConfigOf(from)) ?? {});
   const isHotPatched = ({ name }: Container): boolean => name === config?.container;
-  const changed = containersOf(to).filter((each) => hasNewImage(each) || (isHotPatched(each) && hasNewConfig));
-  return isOptedIn(workload) || changed.some(isHotPatched) ? changed : [];
+  return containersOf(to).filter((each) => hasNewImage(each) || (isHotPatched(each) && hasNewConfig));
 }
 
-function toPullImages(containers: Container[], template: PodTemplateSpec): PullImage[] {
-  const config = hotPatchConfigOf(template);
+function toPullImages(containers: Container[], template: PodTemplateSpec, checksPaths: boolean): PullImage[] {
+  const config = checksPaths ? hotPatchConfigOf(template) : undefined;
   return [...Map.groupBy(containers, ({ image = '' }) => image)].map(([image, users]) => ({
     image,
     imagePullPolicy: users[0]?.imagePullPolicy,

@@ -133,7 +133,16 @@ function readEverywhere(fixture: PodActivityFixture, workload: GameWorkload, tar
   findMisconfiguration(workload);
   listNeeds(workload);
   findMissingChangeCause(workload, controllerRevisions);
-  resolveWorkloadPrewarm({ workload, controllerRevisions, pods: [pod], target, stable: 'r1', isNodeReady: () => true });
+  resolveWorkloadPrewarm({
+    workload,
+    controllerRevisions,
+    pods: [pod],
+    target,
+    stable: 'r1',
+    update: target,
+    nodeOf: () => ({ ready: true }),
+    nowMs: 0,
+  });
   for (const [from, to] of [
     [other, template],
     [template, other],

@@ -3,12 +3,11 @@
 import { isCachedNodeReady, type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { needsDeletion } from '../../activities/prewarm/pull-pods.ts';
 import type { PrewarmKey } from '../../activities/prewarm/types.ts';
-import { getWorkloadJob } from '../../activities/prewarm/workload-job.ts';
-import { listCachedWorkloads, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import { findTarget, getWorkloadJob } from '../../activities/prewarm/workload-job.ts';
+import { listCachedWorkloads, ownerKeyOf, WORKLOAD_KINDS, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { isLoaderFinished } from '../../core/prewarm/image-loader.ts';
 import { isPausedByFailure, summarizePulls } from '../../core/prewarm/progress.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
-import { mayPrewarm } from '../../core/prewarm/workload-job.ts';
 import { restoreName } from '../../core/util/workflow-id.ts';
 import { IMAGE_LOADER } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -39,7 +38,7 @@ export function createPrewarmController(ports: PrewarmPorts): Controller<Prewarm
   const { stores, imageLoaders, pullPods } = ports;
   const sent: SentWork = new Map();
   const findWork = (): string[] => {
-    const objects = [...listCachedWorkloads(stores).filter(mayPrewarm), ...imageLoaders.list()];
+    const objects = [...listCachedWorkloads(stores).filter((each) => findTarget(ports, each)), ...imageLoaders.list()];
     const ids = new Set([...objects.map(idOf), ...sent.keys()]);
     const due = [...ids].filter((id) => {
       const work = describeWork(ports, id);
@@ -54,14 +53,19 @@ export function createPrewarmController(ports: PrewarmPorts): Controller<Prewarm
       start: (key, request) => decideStart(ports, sent, withFullName(ports, key), request),
     },
     watch(queue) {
-      const onChange = ({ object }: { object: GameWorkload | ImageLoader }): void => {
-        const id = idOf(object);
+      const check = (id: string): void => {
         if (describeWork(ports, id) === sent.get(id)) return;
         queue.enqueue(id, 'prewarm', 'object');
         queue.forget(id);
       };
       const watched = [...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind)), imageLoaders];
-      return watched.map((store) => store.onChange(onChange));
+      return [
+        ...watched.map((store) => store.onChange(({ object }) => check(idOf(object)))),
+        stores.controllerRevisions.onChange(({ object }) => {
+          const owner = ownerKeyOf(object);
+          if (owner !== undefined) check(prewarmId(owner));
+        }),
+      ];
     },
     expectedIds: () => [...sent.keys()],
     // Only the resync wakes paused workflows too.
@@ -80,7 +84,8 @@ function describeWork(ports: PrewarmPorts, id: string): string | undefined {
   if (stored !== undefined) {
     const { job, progress } = stored;
     const hasLostNode = progress.failed.some(({ node }) => !isCachedNodeReady(ports, node));
-    if (hasLostNode || summarizePulls(job, progress).phase === 'Pulling') return `${job.owner.uid}/${job.number}`;
+    if (hasLostNode || summarizePulls(job, progress).phase === 'Pulling')
+      return `${job.owner.uid}/${job.number}/${job.nodes.at(-1)}`;
     if (isPausedByFailure(job, progress)) return PAUSED;
   }
   return undefined;

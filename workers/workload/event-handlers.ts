@@ -21,6 +21,7 @@ import { conditionOf } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { listWorlds } from '../../core/pods/worlds.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
+import { readRequest } from '../../core/prewarm/request.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
 import { describeLock, lockOf } from '../../core/restic/claim-lock.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
@@ -163,13 +164,13 @@ function onRevisionChange(queue: EventQueue, stores: Stores, change: StoreChange
     queue.enqueue(workloadKey(workload), 'revision', 'related');
 }
 
-/** Progress backs off. The end of the pulls does not, because the rollout is waiting for it. */
+/** Progress backs off, unless pods may be waiting for it: the end of the pulls, or a node that the planner has asked for. */
 function onPrewarmProgress(queue: EventQueue, change: StoreChange<ControllerRevision>): void {
   if (change.kind !== 'modified' || !hasChanged(change, ({ metadata }) => metadata.annotations?.[RECORD_ANNOTATION]))
     return;
   const key = ownerKey(change.object);
-  if (key !== undefined)
-    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'recurring');
+  const isAwaited = readRequest(change.object) !== undefined || readRecord(change.object).active.length === 0;
+  if (key !== undefined) queue.enqueue(key, 'prewarm', isAwaited ? 'object' : 'recurring');
 }
 
 /** A workload waits for a result, or for the deletion of a HookRun that has not succeeded. */

@@ -8,6 +8,7 @@ import {
   condition,
   continueAsNew,
   defineUpdate,
+  patched,
   proxyActivities,
   setCurrentDetails,
   setDefaultSignalHandler,
@@ -33,6 +34,7 @@ const MAX_HISTORY_EVENTS = 1_000;
 
 export async function prewarm(key: PrewarmKey): Promise<PrewarmReport> {
   let needsReconcile = false;
+  let wakes = 0;
   const retry = async (): Promise<number> => {
     const nodes = await resetFailedPulls(key);
     needsReconcile = true;
@@ -42,16 +44,19 @@ export async function prewarm(key: PrewarmKey): Promise<PrewarmReport> {
   setHandler(defineUpdate<number>('retry'), retry, { description });
   setHandler(commandSignal('retry'), async () => void (await retry()), { description });
   setHandler(wake, () => {
+    wakes += 1;
     needsReconcile = true;
   });
   setDefaultSignalHandler((name) => reportIgnoredSignal(`unknown signal ${name}: this workflow takes retry`));
   for (;;) {
+    const wakesBefore = wakes;
     const report = await pullImages({ ...key, workflowId: workflowInfo().workflowId });
     display(report);
     if (report.phase === 'Paused') await condition(() => needsReconcile);
     await condition(allHandlersFinished);
-    // If more work has come up in the meantime, the dispatcher starts another run.
-    if (report.phase !== 'Pulling' && report.phase !== 'Paused') return report;
+    const isOver = report.phase !== 'Pulling' && report.phase !== 'Paused';
+    // The planner asks for the next nodes just as these are done. For later work, the dispatcher starts another run.
+    if (isOver && !(wakes > wakesBefore && patched('0.10.0'))) return report;
     if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) await continueAsNew<typeof prewarm>(key);
     needsReconcile = false;
   }

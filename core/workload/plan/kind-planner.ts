@@ -16,6 +16,8 @@ export interface PartialPlan {
 export interface PodSelection {
   chosen: PodView[];
   now: PodView[];
+  /** All pods that the allowance lets be updated, in order, if `chosen` has only the next ones. */
+  queue?: PodView[];
   /** The pods of an update that will be surplus at the end of its surge, so a restart in place would be in vain. */
   surplus?: ReadonlySet<PodView>;
 }

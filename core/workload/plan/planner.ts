@@ -41,6 +41,7 @@ import { getNextDeadlineMs } from './next-deadline.ts';
 import { countPodsInFlight } from './pace.ts';
 import { onlyWaitsForPlayers } from './player-wait.ts';
 import type { PodView } from './pod-view.ts';
+import { RECHECK_MS } from './prewarm-hold.ts';
 import { addPlannedStops, listSlowStops, nameSlowStop } from './saves.ts';
 import { planScaleIn, withoutSurgeDeletes } from './scale-in.ts';
 import { getResolvedLimits, holdForNextPatches, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
@@ -61,6 +62,7 @@ interface Decision extends PartialPlan {
   replacements?: Replacements;
   /** The UIDs of the pods that are chosen for an update. */
   toUpdate?: ReadonlySet<string>;
+  pulls?: Plan['pulls'];
 }
 
 const EMPTY_DECISION: Decision = {
@@ -141,6 +143,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     ...((saves || !isEmpty(failures)) && { startFailures: { ...failures, ...(saves && { saves }) } }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
+      decision.pulls ? input.nowMs + RECHECK_MS : 0,
       ...decision.extras.deadlinesMs,
       ...deadlinesMs,
       ...failingNodes.deadlinesMs,
@@ -149,6 +152,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...creation.endsMs,
     ]),
     worlds: snapshot.worlds,
+    ...(decision.pulls && { pulls: decision.pulls }),
   };
   return nameSlowStop(snapshot, kind.finish?.(snapshot, plan) ?? plan);
 }
@@ -306,6 +310,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacements,
     toUpdate: update.chosen,
+    pulls: update.pulls,
   };
 }
 

@@ -2,12 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { createdRevisions } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, planInput, pods, templateOf } from '../../../test/support/fixtures/pods.ts';
+import { imageKeysOf } from '../../prewarm/node-images.ts';
 import { NO_PROGRESS } from '../../prewarm/progress.ts';
 import { formatRecord, RECORD_ANNOTATION } from '../../prewarm/record.ts';
+import { REQUEST_ANNOTATION } from '../../prewarm/request.ts';
 import {
   FAILURE_ANNOTATION,
   PARALLELISM_ANNOTATION,
   PREWARM_ANNOTATION,
+  SWITCH_ANNOTATION,
   TIMEOUT_ANNOTATION,
 } from '../../prewarm/settings.ts';
 import type { PullProgress } from '../../prewarm/types.ts';
@@ -98,6 +101,7 @@ describe('assessPrewarm', () => {
     [PARALLELISM_ANNOTATION, '0'],
     [PARALLELISM_ANNOTATION, '101'],
     [TIMEOUT_ANNOTATION, '10m'],
+    [SWITCH_ANNOTATION, 'off'],
   ])('names %s: %s', (key, value) => {
     const blockers = [{ message: expect.stringContaining(`["${key}"] is "${value}"`) }];
     expect(assessPrewarm(inputOf({ annotations: { ...OPT_IN, [key]: value } }))).toMatchObject({
@@ -123,6 +127,92 @@ describe('the planner', () => {
   });
 });
 
+describe('by default', () => {
+  const nodeNames = (count: number): string[] => Array.from({ length: count }, (_, index) => `node-${index + 1}`);
+  const listing = (...names: string[]) => ({
+    ready: true,
+    imageKeys: imageKeysOf({ status: { images: [{ names }] } }),
+  });
+
+  /** One pod on each node. */
+  function spread(count: number, { spec, nodes, ...given }: Case = {}, revision = 'r1'): PlanInput {
+    return inputOf({
+      annotations: {},
+      pods: nodeNames(count).map((node) => aPod(revision).node(node).build()),
+      nodes: { ...Object.fromEntries(nodeNames(count).map((node) => [node, { ready: true }])), ...nodes },
+      spec: { replicas: count, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2 }, ...spec },
+      ...given,
+    });
+  }
+
+  function outcomeOf(input: PlanInput) {
+    const { moves, pulls, blockers } = planGameDeployment(input);
+    const moved = input.pods.filter(({ metadata }) => moves.some(({ pod }) => pod === metadata.name));
+    const reasons = blockers.map(({ reason, isNotice }) => (isNotice ? `notice ${reason}` : reason));
+    return { moved: moved.map(({ spec }) => spec.nodeName), pulling: pulls?.request.nodes.toSorted() ?? [], reasons };
+  }
+
+  const BOTH = nodeNames(2);
+  const abort = { allowance: { revision: 'r1', partition: 0, paused: false } };
+
+  it.each<[string, Case, object]>([
+    ['no pod moves before its pull', {}, { moved: [], pulling: BOTH, reasons: ['Prewarming'] }],
+    [
+      'a pod goes ahead of the others',
+      { progress: { loaded: ['node-2'] } },
+      { moved: ['node-2'], pulling: ['node-1'], reasons: [] },
+    ],
+    [
+      'a node that lists the image does not pull',
+      { nodes: { 'node-1': listing('game:r2') } },
+      { moved: ['node-1'], pulling: ['node-2'] },
+    ],
+    [
+      'a pod that is recreated anywhere does not wait',
+      { spec: { updateStrategy: { type: 'RollingUpdate', maxUnavailable: 2 } } },
+      { moved: BOTH, pulling: [] },
+    ],
+    ['the annotation turns it off', { annotations: { [SWITCH_ANNOTATION]: 'false' } }, { moved: BOTH, pulling: [] }],
+    [
+      'a failure stops no pod',
+      { progress: { ...FAILED, loaded: ['node-2'] } },
+      { moved: [], reasons: ['PrewarmFailed'] },
+    ],
+    [
+      'a refusal is a notice',
+      { progress: { refused: { nodes: BOTH, message: 'denied' } } },
+      { moved: BOTH, reasons: ['notice PrewarmFailed'] },
+    ],
+  ])('%s', (_name, given, expected) => expect(outcomeOf(spread(2, given))).toMatchObject(expected));
+
+  it('starts no hook before the pull', () => {
+    const spec = { preInplaceUpdateStrategy: { hook: { templateName: 'save' } } };
+    expect(outcomeOf(spread(2, { spec }))).toEqual({ moved: [], pulling: BOTH, reasons: ['Prewarming'] });
+  });
+
+  it.each([
+    [2, 0, 10],
+    [8, 0, 16],
+    [8, 37, 3],
+  ])('with a budget of %i and a partition of %i, %i of 40 nodes pull', (maxUnavailable, partition, count) => {
+    const spec = { updateStrategy: { type: 'InplaceUpdate' as const, maxUnavailable } };
+    const allowance = { revision: 'r2', partition, paused: false };
+    expect(outcomeOf(spread(40, { spec, allowance })).pulling).toHaveLength(count);
+  });
+
+  it('does not repeat a stored request', () => {
+    const input = spread(2);
+    const { request } = planGameDeployment(input).pulls!;
+    input.controllerRevisions![1]!.metadata.annotations = { [REQUEST_ANNOTATION]: JSON.stringify(request) };
+    expect(planGameDeployment(input).pulls).toBeUndefined();
+  });
+
+  it('an abort waits only where the stable image is evidently gone', () => {
+    const input = spread(2, { ...abort, nodes: { 'node-1': listing('game:r2') } }, 'r2');
+    expect(outcomeOf(input)).toMatchObject({ moved: ['node-2'], pulling: ['node-1'] });
+  });
+});
+
 it('pulls each new image once, with the credentials and tolerations of the template', () => {
   const podSpec = {
     serviceAccountName: 'game',
@@ -141,7 +231,8 @@ it('pulls each new image once, with the credentials and tolerations of the templ
     ...input,
     target: 'r2',
     stable: 'r1',
-    isNodeReady: () => true,
+    update: 'r2',
+    nodeOf: () => ({ ready: true }),
   })!;
   expect([job.images, job.nodes, job.podSpec]).toEqual([[{ image: 'tools:2' }], ['node-1'], podSpec]);
 });

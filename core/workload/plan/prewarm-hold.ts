@@ -1,12 +1,22 @@
-/** What a prewarm means for the planner and the status: whether updates wait, and why. */
+/** What a prewarm means for the planner and the status: which pods wait for their images, and why. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PrewarmStatus } from '../../../crds/workload-status.ts';
-import { describePullFailure, describePulls, isPausedByFailure, summarizePulls } from '../../prewarm/progress.ts';
+import {
+  describePullFailure,
+  describePulls,
+  describeRefusal,
+  isPausedByFailure,
+  summarizePulls,
+} from '../../prewarm/progress.ts';
+import { renewRequest } from '../../prewarm/request.ts';
 import { FAILURE_ANNOTATION } from '../../prewarm/settings.ts';
 import type { PullSummary } from '../../prewarm/types.ts';
 import { resolveWorkloadPrewarm, type WorkloadPrewarm } from '../../prewarm/workload-job.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
-import type { Blocker, PlanInput } from './types.ts';
+import { yieldsToEmptyPods } from './occupied-pods.ts';
+import type { PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker, Plan, PlanInput } from './types.ts';
 
 export interface PrewarmHold {
   /** No update starts, and new pods get the stable revision. */
@@ -14,44 +24,80 @@ export interface PrewarmHold {
   blockers: Blocker[];
   deadlinesMs: number[];
   status?: PrewarmStatus;
+  pulls?: WorkloadPrewarm;
 }
 
 const NO_HOLD: PrewarmHold = { isHolding: false, blockers: [], deadlinesMs: [] };
 /** A replica whose cache lags can miss the last progress, and no further event would follow. */
-const RECHECK_MS = 15_000;
+export const RECHECK_MS = 15_000;
+/** A small budget would leave most of the time to the pulls. The upper limit bounds the size of the request. */
+const NODES_AHEAD = { min: 10, max: 200 };
 
-/** Updates wait unless the record shows that every node has the images, so a missing or stale record is safe. */
+/** Pods wait unless the record or their node shows that it has the images, so a missing or stale record is safe. */
 export function assessPrewarm(input: PlanInput<GameWorkload>): PrewarmHold {
-  const { workload, pods, controllerRevisions = [], stableRevision: stable } = input;
+  const { controllerRevisions = [], stableRevision: stable, updateRevision: update, nowMs } = input;
   const target = input.allowance?.revision ?? stable;
-  const isNodeReady = (node: string): boolean => input.nodes[node]?.ready === true;
-  const prewarm = resolveWorkloadPrewarm({ workload, pods, controllerRevisions, target, stable, isNodeReady });
-  if (prewarm === undefined) return NO_HOLD;
-  const summary = summarizePulls(prewarm.job, prewarm.progress);
-  if (summary.desired === 0) return NO_HOLD;
-  const blockers = buildBlockers(input, prewarm, summary);
-  const isHolding = blockers.some(({ isNotice }) => !isNotice);
+  const nodeOf = (name: string) => input.nodes[name];
+  const pulls = resolveWorkloadPrewarm({ ...input, controllerRevisions, target, stable, update, nodeOf });
+  if (pulls === undefined) return NO_HOLD;
+  const summary = summarizePulls(pulls.job, pulls.progress);
+  if (summary.desired === 0) return { ...NO_HOLD, pulls };
+  const blockers = buildBlockers(input, pulls, summary);
+  const isHolding = target !== stable && blockers.some(({ isNotice }) => !isNotice);
   // The template has changed again, so nothing pulls for this target any more.
-  if (target !== input.updateRevision) return { ...NO_HOLD, isHolding };
-  const isFailed = blockers.some(({ reason }) => reason === 'PrewarmFailed');
+  if (target !== update && target !== stable) return { ...NO_HOLD, isHolding };
+  const isFailed = blockers.some(({ reason, isNotice }) => reason === 'PrewarmFailed' && !isNotice);
   const status: PrewarmStatus = { ...summary, ...(isFailed && { phase: 'Failed' }) };
-  return { isHolding, blockers, status, deadlinesMs: status.phase === 'Pulling' ? [input.nowMs + RECHECK_MS] : [] };
+  return { isHolding, blockers, status, pulls, deadlinesMs: status.phase === 'Pulling' ? [nowMs + RECHECK_MS] : [] };
 }
 
 function buildBlockers(
   { workload, updateRevision: revision, temporalNamespace }: PlanInput<GameWorkload>,
-  { job, progress, problem }: WorkloadPrewarm,
+  { job, progress, problem, isEveryNodeFirst }: WorkloadPrewarm,
   summary: PullSummary,
 ): Blocker[] {
+  const notice = (message: string): Blocker[] => [{ reason: 'PrewarmFailed', message, isNotice: true }];
   if (problem !== undefined) return [{ reason: 'PrewarmFailed', message: problem }];
   if (isPausedByFailure(job, progress)) {
     const retry = boundCommand('retry', workload, { revision }, ...temporalNamespaceFlags(temporalNamespace));
     const message = `${describePullFailure(progress)}; ${describePulls(summary)}; change the template, or fix the cause and run \`${retry}\``;
     return [{ reason: 'PrewarmFailed', message }];
   }
-  if (summary.phase === 'Succeeded') return [];
-  if (summary.phase === 'Pulling')
+  if (summary.phase === 'Pulling' && isEveryNodeFirst)
     return [{ reason: 'Prewarming', message: `Prewarming ${job.owner.name}: ${describePulls(summary)}` }];
-  const message = `${describePullFailure(progress)}; pods are updated anyway because ${FAILURE_ANNOTATION} is continue`;
-  return [{ reason: 'PrewarmFailed', message, isNotice: true }];
+  if (summary.failed > 0)
+    return notice(
+      `${describePullFailure(progress)}; pods are updated anyway because ${FAILURE_ANNOTATION} is continue`,
+    );
+  return progress.refused ? notice(describeRefusal(progress.refused)) : [];
+}
+
+/** `waiting` are the pods that only their pull holds up. That is a blocker once no updated pod is starting either. */
+export function getPullBlockers({ prewarm, target, unavailable }: PlanSnapshot, waiting: PodView[]): Blocker[] {
+  const isIdle =
+    waiting.length > 0 && !unavailable.some(({ revision, stage }) => revision === target || stage.stage === 'grace');
+  const message = `Pods keep running while their nodes pull the images of ${target}.`;
+  return isIdle && prewarm.blockers.every(({ isNotice }) => isNotice) ? [{ reason: 'Prewarming', message }] : [];
+}
+
+/**
+ * Returns the request to store, if it has changed. It has the nodes of the next two batches of `queue`. An occupied server
+ * can be next at any time, so its node pulls while its players stay.
+ */
+export function planPulls(
+  { input, prewarm, limits, target, stable }: PlanSnapshot,
+  queue: PodView[],
+  awaitsPull: (view: PodView) => boolean,
+): Plan['pulls'] {
+  const update = input.controllerRevisions?.find(({ metadata }) => metadata.name === input.updateRevision);
+  if (update === undefined || input.allowance === null) return undefined;
+  const [passed, nodes] = [new Set<string>(), new Set<string>()];
+  for (const [position, view] of (prewarm.pulls ? queue : []).entries()) {
+    const { nodeName = '' } = view.pod.spec;
+    const isNear = position < 2 * (limits.maxUnavailable + limits.maxSurge) || passed.size < NODES_AHEAD.min;
+    if (isNear) passed.add(nodeName);
+    if ((isNear || yieldsToEmptyPods(view)) && nodes.size < NODES_AHEAD.max && awaitsPull(view)) nodes.add(nodeName);
+  }
+  const request = renewRequest(update, target === stable, [...nodes]);
+  return request && { owner: update.metadata, request };
 }

@@ -16,6 +16,7 @@ import type { Mark } from '../../pods/marks.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import type { IndexAssignment } from '../../pods/pod-index.ts';
 import type { WorldEntry, WorldRecord } from '../../pods/world-record.ts';
+import type { PullRequest } from '../../prewarm/request.ts';
 import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { Allowance, Safeguards } from '../../rollout/types.ts';
@@ -30,6 +31,8 @@ export interface NodeSummary {
   leavingTaints?: Taint[];
   zone?: string;
   kubeletVersion?: string;
+  /** See core/prewarm/node-images.ts. */
+  imageKeys?: string;
 }
 
 interface PodItem {
@@ -322,6 +325,8 @@ export interface Plan {
    */
   lookAgainAtMs?: number;
   worlds: PlanWorlds;
+  /** A new request for pulls, and the ControllerRevision that stores it. */
+  pulls?: { owner: ControllerRevision['metadata']; request: PullRequest };
 }
 
 /** Which worlds are ahead of the stable revision, before the moves. */

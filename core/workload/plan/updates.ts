@@ -15,7 +15,7 @@ import {
   withoutRestart,
 } from '../../pods/in-place/diff.ts';
 import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
-import { listWriters } from '../../pods/worlds.ts';
+import { listWriters, worldsOf } from '../../pods/worlds.ts';
 import { findBackupHold } from '../../restic/on-stop.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
 import { findLockBlocker } from './claim-locks.ts';
@@ -27,12 +27,13 @@ import { isHotPatch, planHotPatch, staysInService, withProgramRequirement } from
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isWaitingForDigest, withAdmissionOutcome, withInputRequirements } from './new-inputs.ts';
 import { getIgnoredPatchBlockers } from './old-formats.ts';
-import { isAtRest, isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { isAtRest, isDown, isOnUnreachableNode, type PodView } from './pod-view.ts';
+import { getPullBlockers, planPulls } from './prewarm-hold.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { findNextStep, planStop } from './stops.ts';
-import type { Blocker, Move } from './types.ts';
+import type { Blocker, Move, Plan } from './types.ts';
 import { findVolumeBlocker } from './volume-wait.ts';
 
 export interface UpdatePlan extends PartialPlan {
@@ -40,6 +41,7 @@ export interface UpdatePlan extends PartialPlan {
   chosen: Set<string>;
   /** The subset of `chosen` that may not start in this plan. */
   idle: Set<string>;
+  pulls?: Plan['pulls'];
 }
 
 /** If no pod has ever served, a new template becomes stable immediately. Updating to it is not a rollback. */
@@ -257,6 +259,16 @@ export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]):
   });
 }
 
+/**
+ * The kubelet stops a container before it pulls, so a server that stays on its node waits for that node's pull. A world
+ * on a claim or a directory may have to return to its node. A pod that is down or out of service has nothing to lose.
+ */
+function awaitsPull(snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): boolean {
+  if (!snapshot.prewarm.pulls?.awaitsPull(view.pod) || isInGracePeriodFor(view, snapshot.target)) return false;
+  if (view.isPending || (isDown(view) && !view.mayHavePlayers)) return false;
+  return !isRecreated(snapshot, diffOf(view)) || worldsOf(view.pod).some(({ kind }) => kind !== 'share');
+}
+
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
 
 /** Whether no update may start until the user intervenes or a failed post-update hook succeeds. */
@@ -280,8 +292,14 @@ export function planUpdates(
   const isKnown = snapshot.revisions.has(snapshot.target);
   const candidates: PodSelection = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
   const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
-  if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
+  if (areUpdatesHalted(snapshot))
+    return { ...NO_UPDATES, chosen, idle: chosen, pulls: planPulls(snapshot, [], () => false) };
+  const pulling: PodView[] = [];
   const { moves, blockers } = decideInTurn(snapshot, candidates.now, (view) => {
+    if (awaitsPull(snapshot, view, diffOf)) {
+      pulling.push(view);
+      return {};
+    }
     if (isInGracePeriodFor(view, snapshot.target) && !hasExitedBeforePatch(snapshot, view)) return {};
     const diff = diffOf(view);
     if (!candidates.surplus?.has(view)) return updatePod(snapshot, view, diff);
@@ -292,9 +310,15 @@ export function planUpdates(
   });
   return {
     moves: snapshot.hold.isHolding ? moves.filter(({ act }) => act === 'end-hook') : moves,
-    blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
+    blockers: [
+      ...blockers,
+      ...getKeptPodBlockers(snapshot, diffOf),
+      ...getMissingRevisionBlockers(snapshot),
+      ...(moves.length > 0 ? [] : getPullBlockers(snapshot, pulling)),
+    ],
     chosen,
-    idle: snapshot.hold.isLasting ? chosen : getIdleUids(candidates),
+    idle: snapshot.hold.isLasting ? chosen : getIdleUids(candidates).union(new Set(pulling.map(({ uid }) => uid))),
+    pulls: planPulls(snapshot, candidates.queue ?? candidates.chosen, (view) => awaitsPull(snapshot, view, diffOf)),
   };
 }
 

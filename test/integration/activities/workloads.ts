@@ -1,5 +1,6 @@
 /** Helpers that create GameDeployments and their dependents for the activity tests. */
 
+import { SWITCH_ANNOTATION } from '../../../core/prewarm/settings.ts';
 import { API_VERSION } from '../../../crds/api.ts';
 import type { GameDeployment, GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { ControllerRevision, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
@@ -22,7 +23,8 @@ export async function createWorkload(
   return await client.create(gameDeployments, {
     apiVersion: API_VERSION,
     kind: 'GameDeployment',
-    metadata: { namespace: NAMESPACE, name },
+    // These tests run no prewarm workflow.
+    metadata: { namespace: NAMESPACE, name, annotations: { [SWITCH_ANNOTATION]: 'false' } },
     spec: { replicas: 2, selector, template: makeTemplate(name, 'game:1'), ...spec },
   });
 }

@@ -18,7 +18,7 @@ const aFleet = (values: object) =>
     'spec.fleet': { maxPods: 4, ...values },
   });
 const ROOMS = { counters: { rooms: { capacity: 8 } }, lists: { players: {} } };
-const listPods = async (): Promise<Pod[]> => (await cluster.get('pods')).items;
+const listPods = async (): Promise<Pod[]> => (await cluster.get('pods', '--selector=!holdfast.dev/prewarm')).items;
 const listRooms = async () => (await listPods()).map((pod) => readValues(pod).counters.rooms);
 
 test('a pod starts with the declared values, and keeps its own through an in-place update', async () => {

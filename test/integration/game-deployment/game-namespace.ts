@@ -132,9 +132,11 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
     return this.#read(`/apis/apps/v1/namespaces/${this.name}/controllerrevisions/${name}`);
   }
 
-  /** Lists the pods that are not terminating, sorted by name. */
+  /** Lists the pods that are neither terminating nor pull pods, sorted by name. */
   async pods(): Promise<Pod[]> {
-    const { items } = await this.#read<{ items: Pod[] }>(`/api/v1/namespaces/${this.name}/pods`);
+    const { items } = await this.#read<{ items: Pod[] }>(
+      `/api/v1/namespaces/${this.name}/pods?labelSelector=!holdfast.dev/prewarm`,
+    );
     const active = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     return active.sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   }

@@ -9,7 +9,7 @@ import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../tools/devs
 import { iso } from '../../support/fixtures/pods.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
-import { gameDeployment, type ManifestOverrides } from './manifests.ts';
+import { gameDeployment, type ManifestOverrides, WITHOUT_PULLS } from './manifests.ts';
 
 const PINNED = `game@sha256:${'a'.repeat(64)}`;
 const WITHOUT_OBSERVED_GENERATION = { 'holdfast.dev/kwok-observed-generation': 'false' };
@@ -113,7 +113,11 @@ export const inPlaceCompletion: WorkloadScenarios = {
 
   'a rollback to a digest completes without observedGeneration': async (fixture) => {
     const ns = await fixture.namespace('digest-rollback');
-    const before = await createLobby(ns, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
+    const before = await createLobby(ns, {
+      image: PINNED,
+      podAnnotations: WITHOUT_OBSERVED_GENERATION,
+      annotations: WITHOUT_PULLS,
+    });
     await ns.setImage('lobby', 'game:404');
     await ns.eventually('a pull fails', async () =>
       (await ns.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),

@@ -32,6 +32,9 @@ export function gameDeployment(name: string, overrides: ManifestOverrides = {}):
   };
 }
 
+/** Lets an update in place reach an image that cannot be pulled. */
+export const WITHOUT_PULLS = { 'holdfast.dev/prewarm': 'false' };
+
 /** Returns a copy of the manifest with its containers replaced. */
 export function withContainers(manifest: Record<string, unknown>, containers: object[]): Record<string, unknown> {
   const { template, ...spec } = manifest.spec as { template: { spec: object } };

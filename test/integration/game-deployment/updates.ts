@@ -6,7 +6,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { signalsSent, timerSummaries } from '../rollout/rollout-history.ts';
 import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import { conditionOf, type GameNamespace, imageOf, isCurrent, restartsOf, uidsOf } from './game-namespace.ts';
-import { gameDeployment, withContainers } from './manifests.ts';
+import { gameDeployment, WITHOUT_PULLS, withContainers } from './manifests.ts';
 
 const createdAtMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
 const readyAtMs = ({ status }: Pod) =>
@@ -135,7 +135,7 @@ export const updates: WorkloadScenarios = {
   'a broken image stops the rollout at maxUnavailable until it is fixed': async (fixture) => {
     const ns = await fixture.namespace('broken-image');
     const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy }));
+    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy, annotations: WITHOUT_PULLS }));
     await ns.untilPods({ 'game:1': 3 });
     await ns.untilReady('lobby');
     await ns.setImage('lobby', 'game:404');
@@ -184,10 +184,16 @@ export const updates: WorkloadScenarios = {
   'reports an exceeded progress deadline and keeps trying': async (fixture) => {
     const ns = await fixture.namespace('deadline');
     const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy }));
+    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy, annotations: WITHOUT_PULLS }));
     await ns.untilReady('lobby');
     // Set the deadline only now. It also applies to the initial creation, which could exceed it on a slow machine.
-    const broken = { replicas: 2, updateStrategy, progressDeadlineSeconds: 8, image: 'game:404' };
+    const broken = {
+      replicas: 2,
+      updateStrategy,
+      annotations: WITHOUT_PULLS,
+      progressDeadlineSeconds: 8,
+      image: 'game:404',
+    };
     await ns.apply(gameDeployment('lobby', broken));
     const message = await ns.untilReason('lobby', 'Progressing', 'ProgressDeadlineExceeded');
     expect(message).toContain('progressDeadlineSeconds 8');
@@ -256,7 +262,7 @@ export const updates: WorkloadScenarios = {
   'HotPatchUpdate to a broken image stops at maxUnavailable until it is fixed': async (fixture) => {
     const ns = await fixture.namespace('hot-patch-404');
     const updateStrategy = { type: 'HotPatchUpdate' as const, maxUnavailable: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy }));
+    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy, annotations: WITHOUT_PULLS }));
     await ns.untilPods({ 'game:1': 3 });
     await ns.untilReady('lobby');
     await ns.setImage('lobby', 'game:404');
@@ -283,7 +289,9 @@ export const updates: WorkloadScenarios = {
   'the progress deadline applies again after the partition is lowered': async (fixture) => {
     const ns = await fixture.namespace('lowered');
     const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, partition: 2 };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy, progressDeadlineSeconds: 3 }));
+    await ns.apply(
+      gameDeployment('lobby', { replicas: 2, updateStrategy, annotations: WITHOUT_PULLS, progressDeadlineSeconds: 3 }),
+    );
     await ns.untilReady('lobby');
     await ns.setImage('lobby', 'game:404');
     await ns.untilReason('lobby', 'Ready', 'PartitionReached');

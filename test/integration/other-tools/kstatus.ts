@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { GameNamespace } from '../game-deployment/game-namespace.ts';
+import { WITHOUT_PULLS } from '../game-deployment/manifests.ts';
 import { type KstatusResult, runKstatus } from '../kstatus/kstatus.ts';
 import type { KindScenario } from './kinds.ts';
 
@@ -38,6 +39,7 @@ export const kstatusScenarios: Record<string, KindScenario> = {
 
     await ns.setImage('lobby', 'game:1');
     await untilKstatus(ns, 'Current');
+    await ns.patch('lobby', { metadata: { annotations: WITHOUT_PULLS } });
     await ns.setImage('lobby', 'game:404');
     await untilKstatus(ns, 'InProgress', 'ImagePull');
     await ns.setImage('lobby', 'game:1');

@@ -1,5 +1,6 @@
 /** The main path of prewarming. prewarm.full.test.ts has the failures, whose retries take longer. */
 import { expect, test } from 'vitest';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from './observe.ts';
@@ -23,4 +24,22 @@ test('a rollout and an ImageLoader pull their images and clean up', async () => 
     await untilEvents(cluster, name, ['ImageLoading', 'ImageLoaded']);
     await untilPullPods(cluster, name, []);
   }
+});
+
+test('by default, a mistyped tag restarts no container, and the corrected one is pulled first', async () => {
+  const readRestarts = async (): Promise<unknown[]> =>
+    (await cluster.get('pods', '--selector=app=typo')).items.map(
+      ({ status }: Pod) => status?.containerStatuses?.[0]?.restartCount,
+    );
+  await cluster.apply(gameDeployment('typo', 'game:1'));
+  await cluster.waitFor('gamedeployment/typo', 'Ready');
+  await cluster.setImage('gamedeployment/typo', 'game:404');
+  await untilReason(cluster, 'gamedeployment/typo', 'Prewarming');
+  await untilEvents(cluster, 'typo', ['ImageLoading']);
+  expect(await readRestarts()).toEqual([0, 0, 0]);
+  await cluster.setImage('gamedeployment/typo', 'game:2');
+  await cluster.holdfast('status', 'gamedeployment/typo');
+  expect(await readRestarts()).toEqual([1, 1, 1]);
+  await untilEvents(cluster, 'typo', ['ImageLoaded']);
+  await untilPullPods(cluster, 'typo', []);
 });

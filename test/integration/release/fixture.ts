@@ -73,7 +73,7 @@ export async function untilRelease(
 
 /** The distinct images of each workload's pods, by the label `app`. */
 export async function readImages(cluster: Pick<Commands, 'get'>): Promise<Record<string, string>> {
-  const { items } = await cluster.get('pods');
+  const { items } = await cluster.get('pods', '--selector=app');
   const images: Record<string, Set<string>> = {};
   for (const { metadata, spec } of items) {
     images[metadata.labels.app] ??= new Set();

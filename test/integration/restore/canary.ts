@@ -120,7 +120,7 @@ export class Canary {
 export function recordImages(client: KubernetesClient, namespace: string, signal: AbortSignal): Set<string> {
   const seen = new Set<string>();
   const follow = async () => {
-    for await (const event of client.watch(pods, { namespace, signal, timeoutSeconds: 3600 }))
+    for await (const event of client.watch(pods, { namespace, labelSelector: 'app', signal, timeoutSeconds: 3600 }))
       if (event.type !== 'BOOKMARK' && !event.object.metadata.deletionTimestamp)
         seen.add(`${event.object.metadata.labels?.app}=${event.object.spec.containers[0]?.image}`);
   };

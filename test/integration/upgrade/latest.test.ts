@@ -46,7 +46,9 @@ const shards = (version: string) => aRelease('shards', version, [ringStage('test
 /** `expected` has the app and the image tag of each pod, in sorted order. */
 function waitForPods({ cluster }: Installation, expected: string) {
   return eventually(`the pods are ${expected}`, async () => {
-    const found = (await cluster.list(pods, { namespace: 'default' })).items.map(({ metadata, spec }) => ({
+    const found = (
+      await cluster.list(pods, { namespace: 'default', labelSelector: '!holdfast.dev/prewarm' })
+    ).items.map(({ metadata, spec }) => ({
       uid: metadata.uid,
       label: `${metadata.labels?.app}:${spec.containers[0]?.image?.split(':')[1]}`,
     }));

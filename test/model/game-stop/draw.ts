@@ -50,6 +50,9 @@ export const WORLD_FEATURES = {
   takeovers: [false, true],
 } as const;
 
+/** Only a scope that has this draws it. In the other runs, the node has every image. */
+export const PULL_FEATURES = { pulls: ['slow', 'failed', 'refused'] } as const;
+
 const FEATURES = {
   kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],
   strategy: ['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'],
@@ -102,7 +105,7 @@ const FAULTS = [
 
 export type Fault = (typeof FAULTS)[number];
 type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
-type Features = Values<typeof FEATURES> & Partial<Values<typeof WORLD_FEATURES>>;
+type Features = Values<typeof FEATURES> & Partial<Values<typeof WORLD_FEATURES & typeof PULL_FEATURES>>;
 /** Narrows features to the values under which a promise applies. */
 export type Scope = { [Name in keyof Features]?: readonly Features[Name][] };
 

@@ -48,6 +48,9 @@ export const excuses = new Excuses({
   gateDisabled: 'Services still send traffic to a restarting pod if you disable the readiness gate',
   slicesUnknown: 'or 3 to 4 seconds after it turned unready if Holdfast cannot watch them.',
   gateOfHotPatch: 'or use a hot patch without its loader sidecar.',
+  // Images
+  pullPodRefused: 'Where pull pods are refused, servers stop without waiting for their images.',
+  downBeforePull: 'A server that is down already does not wait for a pull.',
   // Waits that need a person
   personDeletesExitedPod: 'so can a pod in which one container has exited and another still runs',
   personDeletesSilentPod: 'A running server that gives no count stays until you force its restart.',

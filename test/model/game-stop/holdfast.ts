@@ -36,6 +36,7 @@ import { advanceRun } from './hooks.ts';
 import { Leader } from './leader.ts';
 import { buildRevisions, buildWorkload, HOOK_TEMPLATES, pathOf, SETTINGS } from './manifests.ts';
 import { createPorts, type ModelPorts } from './ports.ts';
+import { Pulls } from './pulls.ts';
 import { Removals } from './removals.ts';
 import { Surroundings } from './surroundings.ts';
 import { LOST_NODE } from './volumes.ts';
@@ -59,6 +60,7 @@ export class Holdfast {
   readonly #ports: ModelPorts;
   readonly acts: Acts;
   readonly leader: Leader;
+  readonly pulls: Pulls;
   readonly removals: Removals;
   readonly connection: Connection;
   readonly surroundings: Surroundings;
@@ -85,6 +87,7 @@ export class Holdfast {
     api.update({ kind: 'Namespace', metadata: { name: 'default' } });
     for (const each of Object.values(HOOK_TEMPLATES)) api.update(each, { metadata: { namespace: 'default' } });
     this.acts = new Acts(world);
+    this.pulls = new Pulls(world, this, world.pullRandom);
     this.#ports = createPorts(world, this);
     this.leader = new Leader(world, this, this.#ports);
     this.removals = new Removals(world, this, this.#ports);
@@ -183,6 +186,7 @@ export class Holdfast {
         () => this.workload.status?.updateRevision,
       );
     await this.leader.step(node);
+    this.pulls.step();
     for (const run of world.api.list<HookRun>('HookRun')) {
       const pod = world.api.pods.find(({ metadata }) => metadata.uid === run.metadata.labels?.[POD_UID_LABEL]);
       if (pod === undefined) world.api.objects.delete(run.metadata.name);
@@ -197,19 +201,20 @@ export class Holdfast {
     return this.removals.evict(pod, user);
   }
 
-  /** With worlds, the template is the target's, and its revision is the newest. */
+  /** With worlds or pulls, the template is the target's, and its revision is the newest. */
   #recordTarget(): void {
     const { api, draw, stable } = this.#world;
     const conditions = [{ type: 'Progressing', reason: this.isAborted ? 'RolloutAborted' : 'RolloutInProgress' }];
     const status = { currentRevision: stable, updateRevision: this.target, conditions, fleet: this.plan?.counts.fleet };
     const spec = this.workload.spec.players ? { players: { path: pathOf(draw, this.target) } } : {};
-    const { template } = draw.volume ? this.revisions.find(({ name }) => name === this.target)! : this.workload.spec;
+    const isEdited = draw.volume ?? draw.pulls;
+    const { template } = isEdited ? this.revisions.find(({ name }) => name === this.target)! : this.workload.spec;
     const edited = { ...this.workload, spec: { ...this.workload.spec, template } } as GameWorkload;
     this.workload = api.update(edited, { spec, status });
     const recorded = api.objects.get(this.target) as ControllerRevision | undefined;
     const newest = Math.max(0, ...api.list<ControllerRevision>('ControllerRevision').map(({ revision }) => revision));
     if (recorded === undefined) api.update(newControllerRevision(this.workload, newest + 1, this.target));
-    else if (draw.volume && recorded.revision < newest) api.update(recorded, { revision: newest + 1 });
+    else if (isEdited && recorded.revision < newest) api.update(recorded, { revision: newest + 1 });
   }
 
   async #read(isCached: boolean): Promise<Partial<PlanInput> & Pick<PlanInput, 'pods' | 'hookRuns'>> {
@@ -240,9 +245,10 @@ export class Holdfast {
       updateRevision: this.target,
       stableRevision: stable,
       allowance: draw.volume && isOutage ? null : allowance,
+      ...(draw.pulls && { controllerRevisions: api.list<ControllerRevision>('ControllerRevision') }),
       ...observed,
       nodes: {
-        'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints },
+        'node-1': { ready: !this.#world.has('kubeletOutage'), leavingTaints, imageKeys: this.pulls.imageKeys },
         ...(api.objects.has(LOST_NODE) && { [LOST_NODE]: { ready: false } }),
       },
       hookRuns: observed.hookRuns.filter((run) => !isRemovalRun(run)),
@@ -268,6 +274,7 @@ export class Holdfast {
       this.#world.log(`the allowance is ${JSON.stringify(input.allowance)}, for ${this.target} over ${stable}`);
     this.#input = input;
     if (draw.volume && !isOutage) this.#report(input, this.plan);
+    this.pulls.storeRequest(this.plan);
     this.onWave(input, this.plan);
     this.connection.setInWave(true);
     await this.#send(this.plan, input);

@@ -91,6 +91,8 @@ export class Judge {
       after !== undefined && revisionOf(after) === revisionOf(pod) && isDeepStrictEqual(after.status, pod.status);
     const unexcused = !isLabelOnly && beginsUpdate(acting, pod) ? listUnexcused(this.#unproven) : [];
     if (unexcused.length > 0) this.report(`a further server was updated in spite of ${unexcused.join()}`, pod);
+    if (!isLabelOnly && beginsUpdate(acting, pod))
+      this.report(this.#holdfast.pulls.findStopWithoutImage(acting, pod), pod);
     if (breaksBudget(this.#world, workload, pod, after)) this.report('the budget was exceeded', pod);
     else if (reliesOnYoungPod(this.#world, this.#holdfast, pod, after))
       this.report('a young new pod made room for an old one', pod);

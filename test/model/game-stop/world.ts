@@ -97,6 +97,7 @@ export class World {
   readonly syncRandom: Random;
   readonly stepRandom: Random;
   readonly forceRandom: Random;
+  readonly pullRandom: Random;
   readonly faults = new Set<Fault>();
   /** The faults that have had an effect. */
   readonly struck = new Set<Fault>();
@@ -134,6 +135,7 @@ export class World {
     this.syncRandom = new Random(seed + 2_000_000);
     this.stepRandom = new Random(seed + 4_000_000);
     this.forceRandom = new Random(seed + 5_000_000);
+    this.pullRandom = new Random(seed + 7_000_000);
     this.proxy = new ServiceProxy(this, new Random(seed + 3_000_000));
     this.volumes = new Volumes(this, new Random(seed + 6_000_000));
     // Real UIDs have one length, so none is a part of another. The cache of EndpointSlices relies on that.

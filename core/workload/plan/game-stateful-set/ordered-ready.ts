@@ -163,7 +163,9 @@ function getRefillableSlots(snapshot: StatefulSetSnapshot): readonly Slot[] {
 export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLookup): PodSelection {
   const chosen = getChosenPods(snapshot, diffOf);
   const surplus = new Set(snapshot.surgeSlots.flatMap(({ view }) => view ?? []));
-  const choice = snapshot.isOrdered ? chooseOneAtATime(snapshot, chosen) : { chosen, now: chosen, surplus };
+  const choice = snapshot.isOrdered
+    ? { ...chooseOneAtATime(snapshot, chosen), queue: chosen }
+    : { chosen, now: chosen, surplus };
   const refillable = getRefillableSlots(snapshot);
   if (choice.now.length === 0 || refillable.length === snapshot.slots.length) return choice;
   const recreatable = new Set(refillable.map(({ view }) => view));
