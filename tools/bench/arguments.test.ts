@@ -31,7 +31,7 @@ describe('bench arguments', () => {
     ['--rounds', '0'],
     ['--pods', 'many'],
     ['--hooks', '1.5'],
-    ['--downtime-rounds', '0'],
+    ['--start-seconds', '0'],
     ['--workloads', '-1'],
   ])('rejects %s %s and names the flag', (flag, value) => {
     expect(() => readBenchArguments([`${flag}=${value}`])).toThrow(`${flag} must be a whole number`);
@@ -48,6 +48,11 @@ describe('bench arguments', () => {
     expect(() => readBenchArguments(['--changes=roll'])).toThrow('--changes: unknown change "roll"; expected image,');
   });
 
+  test('the downtime part leaves out the hot patch, unless it is named', () => {
+    expect(readBenchArguments([]).downtime).toEqual({ methods: ['no-surge', 'in-place', 'surge'], startSeconds: 3 });
+    expect(readBenchArguments(['--methods=hot-patch']).downtime.methods).toEqual(['hot-patch']);
+  });
+
   test('runs parts in a fixed order', () => {
     expect(readBenchArguments(['--parts', 'hooks,speed']).parts).toEqual(['speed', 'hooks']);
     expect(readBenchArguments(['--parts', 'all']).parts).toEqual(PARTS);
@@ -62,7 +67,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, hooks, fairness, large-cluster, capacity, waiting, fleet, allocator, joins, traffic, planner, placement, players, guards, evictions, vm, migration, busy-vm, backup, world-backup, downtime, real-nodes, installation or all',
+      '--parts: unknown part "idle"; expected speed, hooks, fairness, large-cluster, capacity, waiting, fleet, allocator, joins, traffic, planner, placement, players, cli, guards, evictions, vm, migration, busy-vm, backup, world-backup, downtime, real-nodes, installation or all',
     );
   });
 });

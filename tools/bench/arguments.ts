@@ -3,6 +3,8 @@
 import { parseArgs } from 'node:util';
 import { STATE_NAMES, type WaitingOptions } from './capacity/waiting.ts';
 import { CONTENDERS } from './contenders.ts';
+import type { DowntimeOptions } from './downtime/measure.ts';
+import { METHODS } from './downtime/methods.ts';
 import { type FairnessOptions, LOADS } from './fairness/measure.ts';
 import { readChoice, readChoices, readCount } from './flag-values.ts';
 import type { FleetOptions } from './fleet/measure.ts';
@@ -27,6 +29,7 @@ export const PARTS = [
   'planner',
   'placement',
   'players',
+  'cli',
   'guards',
   'evictions',
   'vm',
@@ -65,8 +68,7 @@ export interface BenchArguments extends SpeedOptions {
   migrationRounds: number;
   /** The data on each disk of the `backup` part. */
   backupMiB: number;
-  /** How often the `downtime` part repeats each update. */
-  downtimeRounds: number;
+  downtime: DowntimeOptions;
   realNodes: RealNodesOptions;
   /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
   pairs: number;
@@ -106,7 +108,8 @@ const OPTIONS = {
   'vm-rounds': { type: 'string', default: '5' },
   'migration-rounds': { type: 'string', default: '3' },
   'backup-mib': { type: 'string', default: '1024' },
-  'downtime-rounds': { type: 'string', default: '3' },
+  methods: { type: 'string', default: 'no-surge,in-place,surge' },
+  'start-seconds': { type: 'string', default: '3' },
   changes: { type: 'string', default: 'all' },
   'no-players': { type: 'boolean', default: false },
   probe: { type: 'boolean', default: false },
@@ -152,7 +155,10 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
-    downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
+    downtime: {
+      methods: readChoices('method', values.methods, METHODS),
+      startSeconds: readCount('--start-seconds', values['start-seconds'], 1),
+    },
     realNodes: {
       changes: readChoices('change', values.changes, CHANGE_NAMES),
       countsPlayers: !values['no-players'],

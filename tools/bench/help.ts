@@ -23,6 +23,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        players    asking 5,000 servers for their players                   2 minutes
+                       cli        CPU time of holdfast get, against kubectl get             2 minutes
                        guards     requests, CPU and memory for 1,000 PlayerGuards          15 minutes
                        evictions  a drain's reviews among 3 and 300 PlayerGuards           3 minutes
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
@@ -30,11 +31,11 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        busy-vm    the same with fio and a slow link; needs root too        19 minutes
                        backup     a backup of a VM against bare restic                      8 minutes
                        world-backup  a world's backup at a stop, against bare restic        6 minutes
-                       downtime   downtime per pod of each update method; needs root too    5 minutes
+                       downtime   a slow pull and start, against native; needs root too    13 minutes
                        real-nodes  a real game's rollouts, against native; needs root      15 minutes
                        installation  memory of the chart's pods at rest; needs root        25 minutes
   --contenders A,B   speed: native, rolling, in-place, argo-rollouts (default: all)
-  --rounds N         speed, fairness, capacity, allocator, joins, backup, world-backup, real-nodes: rounds; the report has their median and range (default 3)
+  --rounds N         speed, fairness, capacity, allocator, joins, backup, world-backup, downtime, real-nodes: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload
@@ -72,8 +73,12 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --migration-rounds N
                      migration: live migrations on each side (default 3)
   --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
-  --downtime-rounds N
-                     downtime: repetitions of each update (default 3)
+  --methods A,B      downtime: how to update, or "all" (default: no-surge,in-place,surge)
+                       no-surge   a Deployment with maxSurge: 0
+                       in-place   a GameDeployment with InplaceUpdate
+                       surge      a Deployment with its defaults
+                       hot-patch  a GameDeployment with HotPatchUpdate
+  --start-seconds N  downtime: the game's start; a pull takes as long, and then five times as long (default 3)
   --changes A,B      real-nodes: what to roll out (default: all)
                        image             a new image for 30 servers with spec.config
                        settings          new settings for them

@@ -15,9 +15,11 @@ import { formatWorldBackups, measureWorldBackups } from './backup/world.ts';
 import { measureCapacity } from './capacity/measure.ts';
 import { formatCapacityReport } from './capacity/report.ts';
 import { formatWaitingReport, measureWaiting } from './capacity/waiting.ts';
+import { formatCliReport, measureCli } from './cli.ts';
 import { withSimulatedCluster } from './cluster.ts';
 import type { RunOptions } from './contenders.ts';
 import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
+import { SERVERS } from './downtime/methods.ts';
 import { formatDowntimeReport } from './downtime/report.ts';
 import { measureFairness } from './fairness/measure.ts';
 import { formatFairnessReport } from './fairness/report.ts';
@@ -125,9 +127,9 @@ async function runBackupPart(options: BenchArguments, run: RunOptions): Promise<
 
 async function runDowntimePart(options: BenchArguments, run: RunOptions): Promise<DowntimeResult | undefined> {
   if (!shouldRun('downtime', [...REAL_NODE_PREREQUISITES, go('the game server')], options)) return undefined;
-  const setup = { components: ['temporal'], realNodes: 1, audit: 'metadata', useClusterNetwork: true } as const;
+  const setup = { components: ['temporal'], realNodes: SERVERS, audit: 'metadata', useClusterNetwork: true } as const;
   return withOperator({ ...setup, ...run, userAgent: 'bench' }, (operator) =>
-    measureDowntime(operator, options.downtimeRounds, log),
+    measureDowntime(operator, options.downtime, options.rounds, log),
   );
 }
 
@@ -186,6 +188,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   if (placement) print(formatPlacementTime(placement));
   const players = parts.includes('players') ? await measurePlayers(run.signal) : undefined;
   if (players) print(formatPlayerLoad(players));
+  const cli = parts.includes('cli') ? await measureCli(run) : undefined;
+  if (cli) print(formatCliReport(cli));
   return {
     speed,
     hooks,
@@ -198,6 +202,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     planner,
     placement,
     players,
+    cli,
     guards: await runGuardsPart(options, run, print),
     evictions: await runEvictionsPart(options, run, print),
     ...(await runPartsWithRealProcesses(options, run, print)),

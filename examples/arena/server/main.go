@@ -2,12 +2,14 @@
 package main
 
 import (
+	"fmt"
 	"log"
 	"net"
 	"net/http"
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
 const adminAddress = ":8080"
@@ -18,6 +20,19 @@ func playerAddress() string {
 		return ":" + port
 	}
 	return ":7000"
+}
+
+// startDelay imitates a game that loads its maps before it listens.
+func startDelay() (time.Duration, error) {
+	seconds := os.Getenv("ARENA_START_SECONDS")
+	if seconds == "" {
+		return 0, nil
+	}
+	delay, err := time.ParseDuration(seconds + "s")
+	if err != nil {
+		return 0, fmt.Errorf("ARENA_START_SECONDS must be a number, not %q", seconds)
+	}
+	return delay, nil
 }
 
 func main() {
@@ -38,6 +53,15 @@ func serve() error {
 	signal.Notify(reload, syscall.SIGHUP)
 	signal.Notify(stop, syscall.SIGTERM, syscall.SIGINT)
 
+	delay, err := startDelay()
+	if err != nil {
+		return err
+	}
+	select {
+	case <-time.After(delay):
+	case <-stop:
+		return nil
+	}
 	game, err := newGame()
 	if err != nil {
 		return err

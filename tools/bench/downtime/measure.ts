@@ -1,83 +1,89 @@
-/** The `downtime` part: updates one pod on a real node in each of four ways, with images from a throttled registry. */
-import { gameImage, publishGameServer } from '../../devstack/arena/image.ts';
-import { type GameWorkloadOptions, gameService, gameWorkload } from '../../devstack/arena/workload.ts';
+/** The `downtime` part: updates a game that is slow to pull and to start, as a Deployment and in place. */
+import { GAME_REPOSITORY, gameImage, publishGameServer } from '../../devstack/arena/image.ts';
 import type { Log } from '../../devstack/build.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { run } from '../../devstack/run.ts';
 import type { Devstack } from '../../devstack/stack.ts';
-import { applyObject, type BenchWorkloadRef, changeImage, waitForReady } from '../workloads.ts';
+import { applyObject } from '../workloads.ts';
+import { buildServers, type Method, SERVERS } from './methods.ts';
 import { type DowntimeObservation, observeUpdate } from './observe.ts';
 
-const MIB = 2 ** 20;
-const REGISTRY_MIB_PER_SECOND = 8;
-const PADDING_MIB = { small: 0, large: 64 };
-const TIMEOUT_MS = 180_000;
+/** A pull takes this many times as long as the game's start. */
+const PULL_FACTORS = [1, 5];
 
-const HOT_PATCH = { container: 'game', paths: ['/game/rules'], signal: 'SIGHUP' };
-const METHODS = {
-  recreate: { spec: { updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } } },
-  'in-place': {},
-  prewarmed: { annotations: { 'imageloader.webhook.bkbcs.tencent.com': 'true' } },
-  'hot-patch': {
-    spec: { updateStrategy: { type: 'HotPatchUpdate', maxUnavailable: 1 } },
-    podAnnotations: { 'holdfast.dev/hot-patch': JSON.stringify(HOT_PATCH) },
-  },
-} satisfies Record<string, GameWorkloadOptions>;
-
-export type Method = keyof typeof METHODS;
-export type ImageSize = keyof typeof PADDING_MIB;
-
-export interface Update extends DowntimeObservation {
-  method: Method;
-  size: ImageSize;
-  /** Compressed. */
-  imageMib: number;
+export interface DowntimeOptions {
+  methods: readonly Method[];
+  startSeconds: number;
 }
+
+interface Turn {
+  /** From 1. */
+  round: number;
+  method: Method;
+  pullSeconds: number;
+}
+
+export type Update = Turn & DowntimeObservation;
 
 export interface DowntimeResult {
   rounds: number;
-  registryMibPerSecond: number;
+  startSeconds: number;
   updates: Update[];
 }
 
-const workloadOf = (method: Method): BenchWorkloadRef => ({ kind: 'gamedeployment', name: method });
+/** Every second round has the reverse order, so that a steady drift of the machine favors no method. */
+function listTurns({ methods, startSeconds }: DowntimeOptions, rounds: number): Turn[] {
+  return Array.from({ length: rounds }, (_, index) => {
+    const order = index % 2 === 0 ? methods : methods.toReversed();
+    return PULL_FACTORS.flatMap((factor) =>
+      order.map((method) => ({ round: index + 1, method, pullSeconds: factor * startSeconds })),
+    );
+  }).flat();
+}
 
-export async function measureDowntime(operator: Operator, rounds: number, log: Log): Promise<DowntimeResult> {
-  const methods = Object.keys(METHODS) as Method[];
+export async function measureDowntime(
+  operator: Operator,
+  options: DowntimeOptions,
+  rounds: number,
+  log: Log,
+): Promise<DowntimeResult> {
+  const { methods, startSeconds } = options;
   let version = 1;
   await publishGameServer(operator.stack, version);
-  for (const method of methods) {
-    await applyObject(operator, gameService(method));
-    await applyObject(operator, gameWorkload(method, METHODS[method]));
-  }
-  for (const method of methods) await waitForReady(operator, workloadOf(method), TIMEOUT_MS);
-  operator.stack.realCluster().registry.throttle(REGISTRY_MIB_PER_SECOND * MIB);
+  for (const method of methods) await applyObject(operator, buildServers(method, version, startSeconds));
   const updates: Update[] = [];
-  // Each round has every case, so that a change in the machine's load affects them alike.
-  for (let round = 1; round <= rounds; round++) {
-    for (const size of ['small', 'large'] as const) {
-      log(`downtime: round ${round} of ${rounds}, ${size} image`);
-      for (const method of methods) updates.push(await measureUpdate(operator, method, size, ++version));
-    }
+  for (const turn of listTurns(options, rounds)) {
+    const observation = await measureUpdate(operator, turn, ++version, startSeconds);
+    const down = observation.downSeconds.map((seconds) => seconds.toFixed(1)).join(', ');
+    const name = `round ${turn.round}, pull of ${turn.pullSeconds} s, ${turn.method}`;
+    log(`${name}: ${observation.rolloutSeconds.toFixed(1)} s, servers down for ${down} s`);
+    updates.push({ ...turn, ...observation });
   }
-  return { rounds, registryMibPerSecond: REGISTRY_MIB_PER_SECOND, updates };
+  return { rounds, startSeconds, updates };
 }
 
-/** Every update has a new image that shares no layer with earlier ones, so the node must pull all of it. */
-async function measureUpdate(operator: Operator, method: Method, size: ImageSize, version: number): Promise<Update> {
+/** Every update has a new image that shares no layer with earlier ones, so each node must pull all of it. */
+async function measureUpdate(
+  operator: Operator,
+  { method, pullSeconds }: Turn,
+  version: number,
+  startSeconds: number,
+): Promise<DowntimeObservation> {
   const { stack } = operator;
-  const reference = await publishGameServer(stack, version, { paddingBytes: PADDING_MIB[size] * MIB });
-  const imageMib = await readImageMib(stack, reference);
-  const observation = await observeUpdate(stack, method, version, async () => {
-    await changeImage(operator, workloadOf(method), gameImage(version));
-    await waitForReady(operator, workloadOf(method), TIMEOUT_MS);
+  const { registry } = stack.realCluster();
+  const imageBytes = await readImageBytes(stack, await publishGameServer(stack, version));
+  const timeoutMs = 120_000 + 2 * SERVERS * (pullSeconds + startSeconds) * 1000;
+  const observation = await observeUpdate(operator, { method, version, timeoutMs }, async () => {
+    registry.throttleEachNode(imageBytes / pullSeconds, GAME_REPOSITORY);
+    await applyObject(operator, buildServers(method, version, startSeconds));
   });
-  const pulls = stack.realCluster().registry.pullsOf(gameImage(version)).length;
-  if (pulls !== 1) throw new Error(`${method}: the node pulled ${gameImage(version)} ${pulls} times, not once`);
-  return { method, size, imageMib, ...observation };
+  const nodes = new Set(registry.pullsOf(gameImage(version))).size;
+  if (nodes !== SERVERS) throw new Error(`${method}: ${nodes} nodes pulled ${gameImage(version)}, not ${SERVERS}`);
+  return observation;
 }
 
-async function readImageMib({ binaries }: Devstack, reference: string): Promise<number> {
+/** Compressed. */
+async function readImageBytes({ binaries }: Devstack, reference: string): Promise<number> {
   const { layers } = JSON.parse(await run(binaries.crane, ['manifest', reference])) as { layers: { size: number }[] };
-  return layers.reduce((total, { size }) => total + size, 0) / MIB;
+  return layers.reduce((total, { size }) => total + size, 0);
 }

@@ -1,100 +1,136 @@
-/** Observes one update of a single pod, as a connected player and as a reader of its Service's endpoints. */
+/** Observes one rollout, with a player on each of its servers. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { deployments, gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
 import { Player } from '../../devstack/arena/client.ts';
-import { readEndpoints } from '../../devstack/arena/endpoints.ts';
+import type { Operator } from '../../devstack/operator.ts';
 import type { Devstack } from '../../devstack/stack.ts';
-import { sampleDuring, waitFor } from '../../devstack/wait.ts';
-import { longestGapSeconds, type Sample, secondsDown } from './samples.ts';
+import { waitFor } from '../../devstack/wait.ts';
+import { listDowntimeSeconds, type PodAnswers } from '../real-nodes/downtime.ts';
+import { sum } from '../statistics.ts';
+import { isWorkloadReady, NAMESPACE } from '../workloads.ts';
+import { isDeployment, type Method, SERVERS } from './methods.ts';
 
 export const REQUEST_INTERVAL_MS = 20;
-const ENDPOINTS_INTERVAL_MS = 50;
 
 export interface DowntimeObservation {
-  downSeconds: number;
-  longestGapSeconds: number;
-  /** Time without a ready endpoint. */
-  unreadySeconds: number;
+  /** Of each server. */
+  downSeconds: number[];
   droppedConnections: number;
-  /** From the change until the workload is Ready and the player gets the new version's answers. */
+  /** From the start of `kubectl apply` until every server is ready and answers with the new version, and the status says so. */
   rolloutSeconds: number;
 }
 
-/** Holds one connection. After losing it, tries every endpoint, ready or not, as a player who returns to a match would. */
-class ReconnectingPlayer {
-  droppedConnections = 0;
+/** A pod and its player, who holds one connection and opens another when it is lost, whether the pod is ready or not. */
+class Server {
+  pod: Pod;
+  /** From the last answer. */
   version: string | undefined;
-  hasReadyEndpoint = false;
-  readonly #stack: Devstack;
-  readonly #service: string;
-  readonly #connecting = new Set<string>();
-  #ips: string[] = [];
-  #player: Player | undefined;
+  droppedConnections = 0;
+  isWatched = true;
+  readonly answeredAtMs: number[] = [];
 
-  constructor(stack: Devstack, service: string) {
-    this.#stack = stack;
-    this.#service = service;
+  constructor(stack: Devstack, pod: Pod) {
+    this.pod = pod;
+    void this.#play(stack);
   }
 
-  async sampleEndpoints(): Promise<Sample> {
-    const endpoints = await readEndpoints(this.#stack, this.#service);
-    this.#ips = endpoints.map(({ ip }) => ip);
-    this.hasReadyEndpoint = endpoints.some(({ isReady }) => isReady);
-    return { atMs: performance.now(), isUp: this.hasReadyEndpoint };
-  }
-
-  async sampleAnswer(): Promise<Sample> {
-    // Not awaited, because an attempt to reach a deleted pod takes seconds to fail.
-    if (this.#player === undefined) for (const ip of this.#ips) void this.#connect(ip);
-    this.version = await this.#player?.send('version').catch(() => {
-      this.droppedConnections++;
-      this.#player = undefined;
-      return undefined;
-    });
-    return { atMs: performance.now(), isUp: this.version !== undefined };
-  }
-
-  close(): void {
-    this.#player?.close();
-  }
-
-  async #connect(ip: string): Promise<void> {
-    if (this.#connecting.has(ip)) return;
-    this.#connecting.add(ip);
-    const player = await Player.connect(this.#stack, ip).catch(() => undefined);
-    this.#connecting.delete(ip);
-    if (this.#player === undefined) this.#player = player;
-    else player?.close();
+  async #play(stack: Devstack): Promise<void> {
+    let player: Player | undefined;
+    while (this.isWatched) {
+      const ip = this.pod.status?.podIP;
+      try {
+        if (ip) {
+          player ??= await Player.connect(stack, ip);
+          this.version = await player.send('version');
+          this.answeredAtMs.push(performance.now());
+        }
+      } catch {
+        if (player !== undefined) this.droppedConnections++;
+        player = undefined;
+      }
+      await delay(REQUEST_INTERVAL_MS);
+    }
+    player?.close();
   }
 }
 
-/** `update` changes the image to `version`, and waits until the workload is Ready. */
+/** The servers of one workload, with those that have gone since the first `refresh`. */
+class Servers {
+  readonly #byUid = new Map<string | undefined, Server>();
+  readonly #operator: Operator;
+  readonly #method: Method;
+
+  constructor(operator: Operator, method: Method) {
+    this.#operator = operator;
+    this.#method = method;
+  }
+
+  all(): Server[] {
+    return [...this.#byUid.values()];
+  }
+
+  /** Returns the servers whose pods exist. */
+  async refresh(): Promise<Server[]> {
+    const { cluster, stack } = this.#operator;
+    const { items } = await cluster.list(pods, { namespace: NAMESPACE, labelSelector: `app=${this.#method}` });
+    const existing = items.map((pod) => {
+      const server = this.#byUid.get(pod.metadata.uid) ?? new Server(stack, pod);
+      this.#byUid.set(pod.metadata.uid, Object.assign(server, { pod }));
+      return server;
+    });
+    for (const server of this.all()) if (!existing.includes(server)) server.isWatched = false;
+    return existing;
+  }
+
+  /** Without a `version`, any answer counts. @throws Error with the state of each server, for `waitFor` to quote. */
+  async checkRolledOut(version?: string): Promise<boolean> {
+    const servers = (await this.refresh()).filter(({ pod }) => !isTerminating(pod));
+    const isUpdated = (server: Server): boolean =>
+      isReady(server.pod) && server.version !== undefined && server.version === (version ?? server.version);
+    if (servers.length === SERVERS && servers.every(isUpdated)) return this.#isReportedComplete();
+    throw new Error(servers.map(describeServer).join('; ') || 'no pods');
+  }
+
+  [Symbol.dispose](): void {
+    for (const server of this.all()) server.isWatched = false;
+  }
+
+  /** What `kubectl rollout status` and `kubectl wait --for=condition=Ready` wait for. */
+  async #isReportedComplete(): Promise<boolean> {
+    const { cluster } = this.#operator;
+    const ref = { namespace: NAMESPACE, name: this.#method };
+    if (!isDeployment(this.#method)) return isWorkloadReady(await cluster.get(gameDeployments, ref));
+    const { status } = await cluster.get(deployments, ref);
+    return [status?.replicas, status?.updatedReplicas, status?.availableReplicas].every((count) => count === SERVERS);
+  }
+}
+
+const describeServer = ({ pod, version = 'nothing' }: Server): string =>
+  `${pod.metadata.name} on ${pod.spec.nodeName ?? 'no node'} is ${isReady(pod) ? 'ready' : 'not ready'} and answered ${version}`;
+
+/** `update` changes the image to `version`. It is called once the workload is at rest. */
 export async function observeUpdate(
-  stack: Devstack,
-  service: string,
-  version: number,
+  operator: Operator,
+  { method, version, timeoutMs }: { method: Method; version: number; timeoutMs: number },
   update: () => Promise<void>,
 ): Promise<DowntimeObservation> {
-  const player = new ReconnectingPlayer(stack, service);
-  const isServing = async (): Promise<boolean> =>
-    (await player.sampleEndpoints()).isUp && (await player.sampleAnswer()).isUp;
-  const isUpdated = async (): Promise<boolean> => player.hasReadyEndpoint && player.version === String(version);
-  try {
-    await waitFor(isServing, { what: `an answer from ${service}`, timeoutMs: 60_000 });
-    const started = performance.now();
-    const work = update().then(() =>
-      waitFor(isUpdated, { what: `an answer of version ${version}`, timeoutMs: 60_000 }),
-    );
-    const [answers, endpoints] = await Promise.all([
-      sampleDuring(work, REQUEST_INTERVAL_MS, () => player.sampleAnswer()),
-      sampleDuring(work, ENDPOINTS_INTERVAL_MS, () => player.sampleEndpoints()),
-    ]);
-    return {
-      downSeconds: secondsDown(answers),
-      longestGapSeconds: longestGapSeconds(answers),
-      unreadySeconds: secondsDown(endpoints),
-      droppedConnections: player.droppedConnections,
-      rolloutSeconds: (performance.now() - started) / 1000,
-    };
-  } finally {
-    player.close();
-  }
+  using servers = new Servers(operator, method);
+  await waitFor(() => servers.checkRolledOut(), { what: `an answer from each server of ${method}`, timeoutMs });
+  const before = new Set(servers.all());
+  const started = performance.now();
+  await update();
+  await waitFor(() => servers.checkRolledOut(String(version)), { what: `the rollout of ${method}`, timeoutMs });
+  const rolloutSeconds = (performance.now() - started) / 1000;
+  await waitFor(async () => (await servers.refresh()).length === SERVERS, { what: 'the deletion of the old pods' });
+  const fateOf = (server: Server): PodAnswers['fate'] => {
+    if (!before.has(server)) return 'created';
+    return server.isWatched ? 'kept' : 'deleted';
+  };
+  const answers = servers.all().map((server) => ({ fate: fateOf(server), answeredAtMs: server.answeredAtMs }));
+  if (!isDeployment(method) && answers.some(({ fate }) => fate !== 'kept'))
+    throw new Error(`${method} has replaced a pod`);
+  const droppedConnections = sum(servers.all().map((server) => server.droppedConnections));
+  return { downSeconds: listDowntimeSeconds(answers), droppedConnections, rolloutSeconds };
 }

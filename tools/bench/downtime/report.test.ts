@@ -1,27 +1,28 @@
 import { expect, test } from 'vitest';
-import type { ImageSize, Method, Update } from './measure.ts';
+import type { Update } from './measure.ts';
+import type { Method } from './methods.ts';
 import { formatDowntimeReport } from './report.ts';
 
-const rounds = (method: Method, size: ImageSize, downtimes: number[]): Update[] =>
-  downtimes.map((downSeconds) => ({
-    ...{ method, size, imageMib: size === 'large' ? 66.4 : 2.4, rolloutSeconds: 12 },
-    ...{ downSeconds, longestGapSeconds: downSeconds, unreadySeconds: 2 * downSeconds },
-    droppedConnections: Math.sign(downSeconds),
-  }));
+const update = (round: number, method: Method, downSeconds: number[], rolloutSeconds: number): Update => ({
+  ...{ round, method, pullSeconds: 3 },
+  ...{ downSeconds, rolloutSeconds, droppedConnections: 4 },
+});
 
-test('reports medians and ratios, and the worst hot patch', () => {
+test('takes ratios within a round and a pull time, and averages the downtime over the servers', () => {
   const updates = [
-    rounds('recreate', 'small', [2, 2, 2]),
-    rounds('recreate', 'large', [10, 10, 10]),
-    rounds('in-place', 'small', [1, 1, 1]),
-    rounds('in-place', 'large', [12, 8, 9]),
-    rounds('prewarmed', 'small', [0.5, 0.5, 0.5]),
-    rounds('prewarmed', 'large', [0.6, 0.6, 0.6]),
-    rounds('hot-patch', 'small', [0, 0.3, 0]),
-    rounds('hot-patch', 'large', [0, 0, 0]),
-  ].flat();
-  const text = formatDowntimeReport({ rounds: 3, registryMibPerSecond: 8, updates });
-  expect(text).toMatch(/^in-place +66 MiB +9\.00 s +8\.00-12\.00 s +0\.90 +18\.00 s +3 of 3 +12\.00 s$/m);
-  expect(text).toContain('recreate 5.00, in-place 9.00, prewarmed 1.20 (aim: 1)');
-  expect(text).toContain('Hot patch at worst: 0.30 s down (aim: 0), 0.60 s not ready');
+    update(1, 'no-surge', [8, 8, 8, 8], 32),
+    update(1, 'in-place', [4, 4, 4, 4], 20),
+    update(1, 'surge', [8, 0, 8, 0], 16),
+    { ...update(1, 'no-surge', [20, 20, 20, 20], 80), pullSeconds: 15 },
+    { ...update(1, 'in-place', [4, 4, 4, 4], 32), pullSeconds: 15 },
+    { ...update(1, 'surge', [20, 0, 20, 0], 40), pullSeconds: 15 },
+    update(2, 'surge', [10, 0, 10, 0], 20),
+    update(2, 'in-place', [4, 4, 4, 4], 20),
+    update(2, 'no-surge', [10, 10, 10, 10], 40),
+  ];
+  const text = formatDowntimeReport({ rounds: 2, startSeconds: 3, updates });
+  expect(text).toMatch(/^3 s +surge +5\.00 \(4\.00-5\.00\) +20\.0 \(16\.0-20\.0\) +8 of 8$/m);
+  expect(text).toMatch(/^3 s +in-place +no-surge +0\.50 \(0\.40-0\.50\) +2\.00 \(1\.60-2\.00\)$/m);
+  expect(text).toMatch(/^3 s +in-place +surge +1\.00 \(0\.80-1\.00\) +1\.00 \(0\.80-1\.00\)$/m);
+  expect(text).toMatch(/^15 s +in-place +no-surge +0\.20 +2\.50$/m);
 });

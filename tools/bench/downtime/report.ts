@@ -1,56 +1,51 @@
 /** Formats the results of the `downtime` part. */
 import { formatTable } from '../../../apps/cli/table.ts';
-import { median } from '../statistics.ts';
-import type { DowntimeResult, ImageSize, Method, Update } from './measure.ts';
+import { describeRounds, formatSpread, sum } from '../statistics.ts';
+import type { DowntimeResult, Update } from './measure.ts';
+import { isDeployment, METHODS, type Method, SERVERS } from './methods.ts';
 import { REQUEST_INTERVAL_MS } from './observe.ts';
 
-const HEADINGS = ['METHOD', 'IMAGE', 'DOWNTIME', 'RANGE', 'VS RECREATE', 'NOT READY', 'DROPPED', 'ROLLOUT'];
+/** The mean, because with a surge only some of the servers are missing for a time. */
+const downtimeOf = ({ downSeconds }: Update): number => sum(downSeconds) / downSeconds.length;
 
-const formatSeconds = (seconds: number): string => `${seconds.toFixed(2)} s`;
-
-const select = (updates: readonly Update[], method: Method, size: ImageSize): Update[] =>
-  updates.filter((update) => update.method === method && update.size === size);
-
-const medianDowntime = (updates: readonly Update[], method: Method, size: ImageSize): number =>
-  median(select(updates, method, size).map(({ downSeconds }) => downSeconds));
-
-export function formatDowntimeReport({ rounds, registryMibPerSecond, updates }: DowntimeResult): string {
-  const methods = [...new Set(updates.map(({ method }) => method))];
-  const rows = methods.flatMap((method) => [formatRow(updates, method, 'small'), formatRow(updates, method, 'large')]);
+export function formatDowntimeReport({ rounds, startSeconds, updates }: DowntimeResult): string {
+  const methods = METHODS.filter((method) => updates.some((update) => update.method === method));
+  const pairs = methods
+    .filter((method) => !isDeployment(method))
+    .flatMap((method) => methods.filter(isDeployment).map((baseline) => ({ method, baseline })));
+  const cases = [...Map.groupBy(updates, ({ pullSeconds }) => `${pullSeconds} s`)];
+  const times = cases.flatMap(([pull, all]) => methods.map((method) => [pull, method, ...formatTimes(all, method)]));
+  const ratios = cases.flatMap(([pull, all]) =>
+    pairs.map(({ method, baseline }) => [pull, method, baseline, ...formatRatios(all, method, baseline)]),
+  );
   return [
-    `Downtime per pod, medians of ${rounds} rounds. Each update pulls a new image at ${registryMibPerSecond} MiB/s.`,
-    `DOWNTIME is the time without answers for a player who sends a request every ${REQUEST_INTERVAL_MS} ms and reconnects to the pod.`,
-    'NOT READY is the time out of the ready endpoints. DROPPED counts the connections lost in all rounds.',
-    '',
-    formatTable(HEADINGS, rows),
-    '',
-    ...formatAims(updates),
-  ].join('\n');
+    `${SERVERS} servers, each on its own node, that take ${startSeconds} s to start. ${describeRounds(rounds)}
+no-surge is a Deployment with maxSurge: 0, and surge is one with its defaults. A player on each server sends a request every ${REQUEST_INTERVAL_MS} ms.
+DOWNTIME is the mean time for which a server is missing. DROPPED counts the connections lost in all rounds.`,
+    formatTable(['PULL', 'METHOD', 'DOWNTIME S', 'ROLLOUT S', 'DROPPED'], times),
+    "Ratios within a round. SPEED is the Deployment's time divided by the method's.",
+    formatTable(['PULL', 'METHOD', 'AGAINST', 'DOWNTIME', 'SPEED'], ratios),
+  ].join('\n\n');
 }
 
-function formatRow(updates: readonly Update[], method: Method, size: ImageSize): string[] {
-  const rounds = select(updates, method, size);
-  const downtimes = rounds.map(({ downSeconds }) => downSeconds);
+/** In the order of the rounds. */
+const select = (updates: readonly Update[], wanted: Method): Update[] =>
+  updates.filter(({ method }) => method === wanted);
+
+function formatTimes(updates: readonly Update[], method: Method): string[] {
+  const rounds = select(updates, method);
+  const rollouts = rounds.map(({ rolloutSeconds }) => rolloutSeconds);
+  const dropped = sum(rounds.map(({ droppedConnections }) => droppedConnections));
   return [
-    method,
-    `${median(rounds.map(({ imageMib }) => imageMib)).toFixed(0)} MiB`,
-    formatSeconds(median(downtimes)),
-    `${Math.min(...downtimes).toFixed(2)}-${formatSeconds(Math.max(...downtimes))}`,
-    (median(downtimes) / medianDowntime(updates, 'recreate', size)).toFixed(2),
-    formatSeconds(median(rounds.map(({ unreadySeconds }) => unreadySeconds))),
-    `${rounds.reduce((total, { droppedConnections }) => total + droppedConnections, 0)} of ${rounds.length}`,
-    formatSeconds(median(rounds.map(({ rolloutSeconds }) => rolloutSeconds))),
+    formatSpread(rounds.map(downtimeOf), 2),
+    formatSpread(rollouts, 1),
+    `${dropped} of ${SERVERS * rounds.length}`,
   ];
 }
 
-function formatAims(updates: readonly Update[]): string[] {
-  const growth = (method: Method): string =>
-    `${method} ${(medianDowntime(updates, method, 'large') / medianDowntime(updates, method, 'small')).toFixed(2)}`;
-  const hotPatches = updates.filter(({ method }) => method === 'hot-patch');
-  const worst = (field: 'downSeconds' | 'unreadySeconds' | 'longestGapSeconds'): string =>
-    formatSeconds(Math.max(...hotPatches.map((update) => update[field])));
-  return [
-    `Downtime ratio of the large image to the small one: ${growth('recreate')}, ${growth('in-place')}, ${growth('prewarmed')} (aim: 1)`,
-    `Hot patch at worst: ${worst('downSeconds')} down (aim: 0), ${worst('unreadySeconds')} not ready, ${worst('longestGapSeconds')} between answers`,
-  ];
+function formatRatios(updates: readonly Update[], method: Method, baseline: Method): string[] {
+  const [own, native] = [select(updates, method), select(updates, baseline)];
+  const downtimes = own.map((update, index) => downtimeOf(update) / downtimeOf(native[index]!));
+  const speeds = own.map(({ rolloutSeconds }, index) => native[index]!.rolloutSeconds / rolloutSeconds);
+  return [formatSpread(downtimes, 2), formatSpread(speeds, 2)];
 }

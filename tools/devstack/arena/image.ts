@@ -3,9 +3,7 @@
  *
  *     await publishGameServer(stack, 1);                           // pods use gameImage(1)
  *     await publishGameServer(stack, 2, { rules: 'invalid' });
- *     await publishGameServer(stack, 3, { paddingBytes: 2 ** 26 });
  */
-import { randomBytes } from 'node:crypto';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildModule } from '../build.ts';
@@ -22,8 +20,6 @@ interface GameImageOptions {
    * `missing` omits /game/rules. With `missing` or `invalid`, the server exits at startup.
    */
   rules?: 'invalid' | 'missing' | object;
-  /** The size of an additional file of random bytes, outside /game/rules. */
-  paddingBytes?: number;
 }
 
 /** Returns the path of the cached program. */
@@ -33,7 +29,7 @@ export const buildGameServer = (): Promise<string> => buildModule('arena', GAME_
 export async function publishGameServer(
   { env }: { env: { DEVSTACK_REGISTRY?: string } },
   version: number,
-  { rules = { version, damage: { sword: 10 * version } }, paddingBytes = 0 }: GameImageOptions = {},
+  { rules = { version, damage: { sword: 10 * version } } }: GameImageOptions = {},
 ): Promise<string> {
   if (!env.DEVSTACK_REGISTRY) throw new Error('DEVSTACK_REGISTRY is not set; start a devstack with real nodes');
   const server = await buildGameServer();
@@ -41,7 +37,7 @@ export async function publishGameServer(
     const game = join(root, 'game');
     mkdirSync(game);
     copyFileSync(server, join(game, 'server'));
-    writeFileSync(join(game, `padding-${version}`), randomBytes(paddingBytes));
+    writeFileSync(join(game, `version-${version}`), '');
     if (rules === 'missing') return;
     mkdirSync(join(game, 'rules'));
     writeFileSync(join(game, 'rules', 'rules.json'), JSON.stringify(rules === 'invalid' ? { version } : rules));

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { useTestClock } from '../../../test/support/test-clock.ts';
 import { RegistryProxy } from './registry-proxy.ts';
 
@@ -15,8 +15,8 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function startProxy() {
-  const proxy = new RegistryProxy(await listen(createHttpServer((_, response) => response.end(BLOB))), () => 'real-1');
+async function startProxy(nodeNameOf: () => string = () => 'real-1') {
+  const proxy = new RegistryProxy(await listen(createHttpServer((_, response) => response.end(BLOB))), nodeNameOf);
   const listener = createServer();
   proxy.serve(listener);
   const port = await listen(listener);
@@ -31,6 +31,20 @@ test('concurrent downloads share the rate', async () => {
   proxy.throttle(4 * BLOB.length);
   expect(await Promise.all(['a/blobs/1', 'b/blobs/2'].map((path) => get(path).then(isIntact)))).toEqual([true, true]);
   expect(performance.now() - started).toBeGreaterThanOrEqual(500);
+});
+
+test('with a rate for each node, one node takes nothing from another', async () => {
+  const nodes = ['real-1', 'real-2', 'real-1'];
+  const { proxy, get } = await startProxy(() => nodes.shift() ?? '');
+  vi.setTimerTickMode('manual');
+  proxy.throttleEachNode(10 * BLOB.length);
+  // That is the time for one blob.
+  vi.advanceTimersByTime(100);
+  expect([await isIntact(await get('a/blobs/1')), await isIntact(await get('a/blobs/1'))]).toEqual([true, true]);
+  const started = performance.now();
+  vi.setTimerTickMode('interval', 5);
+  expect(await isIntact(await get('a/blobs/2'))).toBe(true);
+  expect(performance.now() - started).toBeGreaterThanOrEqual(100);
 });
 
 test("a stall holds one repository's blobs until the limit is removed", async () => {
