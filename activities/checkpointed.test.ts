@@ -43,13 +43,23 @@ it('repeats the latest checkpoint, and never sends two heartbeats at once', asyn
   void attempt.save('wave 1');
   await vi.advanceTimersByTimeAsync(0);
   heartbeats[0]?.resolve();
-  await vi.advanceTimersByTimeAsync(3_000);
+  await vi.advanceTimersByTimeAsync(5_000);
   void attempt.save('wave 2');
   await vi.advanceTimersByTimeAsync(100);
   expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1']);
   heartbeats[1]?.resolve();
   await vi.advanceTimersByTimeAsync(0);
   expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1', 'wave 2']);
+});
+
+it('sends an amended checkpoint only with the next heartbeat', async () => {
+  const { attempt, heartbeats } = start();
+  attempt.amend('wave 2');
+  await vi.advanceTimersByTimeAsync(100);
+  expect(heartbeats).toEqual([]);
+  attempt.heartbeat();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(heartbeats.map(({ details }) => details)).toEqual(['wave 2']);
 });
 
 it('ends the activity if a heartbeat fails, sends its result and stops heartbeating', async () => {

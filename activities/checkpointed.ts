@@ -21,12 +21,16 @@ export interface CheckpointedAttempt<Checkpoint> {
    * it. @throws the signal's reason.
    */
   save(checkpoint: Checkpoint): Promise<void>;
+  /** Replaces the checkpoint from the next heartbeat on. The stored one must already cover what follows. */
+  amend(checkpoint: Checkpoint): void;
+  /** Sends a heartbeat now, to learn of a cancellation. */
+  heartbeat(): void;
 }
 
-/** The longest time between two heartbeats, and so the delay of a cancellation from another process. */
-const KEEP_ALIVE_MS = 3_000;
+/** The longest time between two heartbeats, and so the delay of a cancellation from another process while no wave runs. */
+const KEEP_ALIVE_MS = 5_000;
 /** With `KEEP_ALIVE_MS`, this adds up to the heartbeat timeout of 10 s. */
-const CALL_TIMEOUT_MS = 7_000;
+const CALL_TIMEOUT_MS = 5_000;
 
 interface Running {
   runId: string | undefined;
@@ -88,7 +92,7 @@ export class CheckpointedActivities {
 class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
   readonly #send: (checkpoint: Checkpoint | undefined) => Promise<void>;
   readonly #aborted = new AbortController();
-  readonly #keepAlive = setTimeout(() => void this.#heartbeat(), KEEP_ALIVE_MS);
+  readonly #keepAlive = setTimeout(() => this.heartbeat(), KEEP_ALIVE_MS);
   #checkpoint: Checkpoint | undefined;
   #last: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -103,6 +107,14 @@ class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
     this.#checkpoint = checkpoint;
     await this.#heartbeat();
     this.signal.throwIfAborted();
+  }
+
+  amend(checkpoint: Checkpoint): void {
+    this.#checkpoint = checkpoint;
+  }
+
+  heartbeat(): void {
+    void this.#heartbeat();
   }
 
   abort(): void {

@@ -1,16 +1,18 @@
 import { describe, expect, it } from 'vitest';
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
-import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { aCheckpointedAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { makeView, paused } from '../../test/support/fixtures/status.ts';
 import { TurnsFixture } from '../../test/support/fixtures/turns.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { INITIAL_WINDOW, TURN_TIMEOUT_MS } from '../fairness/edit-turns.ts';
 import { applyWaves, TIME_SLICE_MS } from './apply-waves.ts';
+import { DecisionTimer } from './decision-timer.ts';
 import { hashTriggerAnnotations } from './observation.ts';
-import { observeLocal } from './observe.ts';
+import { observeLocal, observeOnce } from './observe.ts';
 import type { ApplyWavesRequest, WavesCheckpoint } from './types.ts';
 
 useTestClock('skipping');
@@ -49,7 +51,7 @@ class Rollout extends PodActivityFixture {
       signal.throwIfAborted();
     };
     const ports = { ...this.ports, recorder: { record: (event: EventNote) => void this.events.push(event) } };
-    return applyWaves(ports, request, { signal, save });
+    return applyWaves(ports, request, { ...aCheckpointedAttempt(signal), save });
   }
 
   #actAsKubelet(kind: string, { metadata: { name, deletionTimestamp } }: Pod): void {
@@ -118,11 +120,37 @@ describe('applyWaves', () => {
     }
   });
 
+  it('stores the creates that replace pods with the deletes of those', async () => {
+    const rollout = new Rollout();
+    await rollout.run();
+    expect(rollout.checkpoints.map(({ writesBefore }) => writesBefore)).toEqual([0, 4]);
+  });
+
+  it('stores those creates again if they come late, because the activity may have ended', async () => {
+    const rollout = new Rollout();
+    rollout.onSave = () => (rollout.nowMs += 3_000);
+    await rollout.run();
+    expect(rollout.checkpoints.map(({ writesBefore }) => writesBefore)).toEqual([0, 2, 4, 6]);
+  });
+
+  it.each([0, 1, 2])('uses the first reserved names after a crash that left %i pods deleted', async (deleted) => {
+    const done = new Rollout();
+    await done.run();
+    const { unresolved, issued } = done.checkpoints[0]!.checkpoint.state;
+    const rollout = new Rollout();
+    for (const write of done.podWrites.slice(0, deleted)) rollout.cluster.remove('pods', write.split(' ')[2]!);
+    const { context } = rollout.observeRequest();
+    const request = rollout.observeRequest({ context: { ...context, unresolved, issued }, toldReached: false });
+    const { moves } = await observeOnce(rollout.ports, request, rollout.canceled.signal);
+    const creates = moves.filter(({ act }) => act === 'create').map(({ pod }) => `create pods ${pod}`);
+    expect(creates.sort()).toEqual(done.podWrites.slice(2, 2 + deleted).sort());
+  });
+
   it('sends nothing of a wave whose checkpoint shows that the activity is canceled', async () => {
     const rollout = new Rollout();
     rollout.onSave = (count) => count === 2 && rollout.canceled.abort();
     const result = await rollout.run();
-    expect(rollout.podWrites).toHaveLength(2);
+    expect(rollout.podWrites).toHaveLength(4);
     expect(result).toMatchObject({ state: { unresolved: [], issued: [] } });
     expect([result.observation, result.error]).toEqual([undefined, undefined]);
   });
@@ -246,6 +274,14 @@ describe('a status that is not due', () => {
     });
     await run(rollout, pausedAt(1), makeView({ stepIndex: 2 }));
     expect([rollout.canceled.signal.aborted, rollout.podWrites]).toEqual([true, []]);
+  });
+
+  it('is compared again only after a second, a write, or while it has an obstacle', () => {
+    const [timer, stored] = [new DecisionTimer(0), {}];
+    timer.compare(stored, {}, 100);
+    const answers = [timer.isRecent(stored, 1_099), timer.isRecent(stored, 1_100), timer.isRecent({}, 100)];
+    timer.compare(stored, pausedAt(1) as GameWorkloadStatus, 100);
+    expect([...answers, timer.isRecent(stored, 100)]).toEqual([true, false, false, false]);
   });
 
   it('stays while its pause lasts', async () => {

@@ -13,6 +13,7 @@ export class DecisionTimer {
   #written: Decisions | undefined;
   #nextAtMs = 0;
   #failures = 0;
+  #compared: { stored: GameWorkloadStatus | undefined; atMs: number } | undefined;
   /** Undefined while the status has the decisions of the last plan. */
   dueAtMs: number | undefined;
   /** An obstacle has come, gone or changed. Otherwise pods move on, so the write can double as that of the counters. */
@@ -26,8 +27,15 @@ export class DecisionTimer {
     return this.#written?.hasObstacle === true;
   }
 
+  /** Whether a comparison with this stored status has just found no obstacle. */
+  isRecent(stored: GameWorkloadStatus | undefined, nowMs: number): boolean {
+    const last = this.#compared;
+    return last !== undefined && last.stored === stored && !this.isUrgent && nowMs < last.atMs + MIN_INTERVAL_MS;
+  }
+
   /** Returns `dueAtMs`. Without `next`, nothing is due. */
-  compare(stored: GameWorkloadStatus | undefined, next: GameWorkloadStatus | undefined): number | undefined {
+  compare(stored: GameWorkloadStatus | undefined, next?: GameWorkloadStatus, nowMs = 0): number | undefined {
+    this.#compared = next && { stored, atMs: nowMs };
     const shown = this.#written ?? decisionsOf(stored);
     const current = next === undefined ? shown : decisionsOf(next);
     this.isUrgent = shown.hasObstacle || current.hasObstacle;
@@ -42,5 +50,6 @@ export class DecisionTimer {
     this.#failures = written === undefined ? this.#failures + 1 : 0;
     this.#nextAtMs = nowMs + backoffMs(Math.max(0, this.#failures - 1), MIN_INTERVAL_MS, MAX_INTERVAL_MS);
     this.dueAtMs = undefined;
+    this.#compared = undefined;
   }
 }

@@ -10,6 +10,7 @@ import { INITIAL_CREATION } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { findCondition } from '../../util/conditions.ts';
+import type { Plan } from '../plan/types.ts';
 
 type Status = GameDeploymentStatus & GameStatefulSetStatus;
 
@@ -45,6 +46,10 @@ function isObstacle({ reason, pod, conditions, waitsForPlayers }: StatusWait, is
   const isNotice = pod === undefined && (degrades || String(conditions) === 'Degraded');
   return !isRoutine && !isNotice && reason !== 'RolloutInProgress' && reason !== INITIAL_CREATION;
 }
+
+/** Whether the plan meets no obstacle, which is known without computing its status. */
+export const meetsOnlyPodWaits = ({ blockers, trouble, reached }: Plan): boolean =>
+  !reached && !trouble && blockers.every(({ reason }) => factsOf(reason).isRoutine && !factsOf(reason).stopsClock);
 
 /** Each attempt to create a pod has another name. */
 function identify({ reason, pod, conditions }: StatusWait, isSmall: boolean): unknown {
