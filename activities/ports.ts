@@ -99,6 +99,7 @@ export interface ReaderStores {
   listFormerServices: (namespace: string) => Service[];
   budgets: StoreReader<DisruptionBudget>;
   endpoints: Pick<Endpoints, 'findDeparture'>;
+  getProxyLagMs: () => number;
   findUnreadySinceMs: (pod: Pod) => number;
 }
 

@@ -1,8 +1,10 @@
 /** The source of the chart's values.schema.json. Defaults and descriptions are in chart/values.yaml. */
+
 import { z } from 'zod';
 import { REMOVAL_RUN_TTL_SECONDS } from '../core/admission/removal-run.ts';
 import { SELECTABLE_PROVIDERS } from '../core/hooks/provider-policy.ts';
 import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease-times.ts';
+import { MAX_SYNC_SECONDS } from '../core/services/proxy-lag.ts';
 import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
 import { MAX_DRAIN_SECONDS, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
@@ -138,6 +140,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   replicas: z.int32().min(0),
   logLevel: z.enum(LOG_LEVELS),
   leaseSeconds: z.int32().min(MIN_LEASE_SECONDS).max(MAX_LEASE_SECONDS).optional(),
+  kubeProxySyncSeconds: z.int32().min(0).max(MAX_SYNC_SECONDS).optional(),
   maxDrainSeconds: z.int32().min(0).max(MAX_DRAIN_SECONDS).optional(),
   extraArgs: z.array(text),
   extraEnv: objects,

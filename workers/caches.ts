@@ -11,7 +11,7 @@ import {
   uidIndex,
 } from '../activities/ports.ts';
 import { Endpoints, type ReadyPods, SLICE_INDEXES, trimSlice } from '../activities/workload/endpoints.ts';
-import { trackFormerServices } from '../activities/workload/ready-readers.ts';
+import { trackFormerServices, trackProxyLag } from '../activities/workload/ready-readers.ts';
 import { isClaimed } from '../core/claims/claim.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { SERVICE_KIND_LABEL } from '../core/pods/own-service.ts';
@@ -199,15 +199,21 @@ export function watchSharedStores(caches: Caches): Stores {
 }
 
 /** Nothing waits for these, so a controller whose role lacks them still works. */
-export function watchReadyReaders(caches: Caches, { stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): ReaderStores {
+export function watchReadyReaders(
+  caches: Caches,
+  { stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>,
+  syncSeconds?: number,
+): ReaderStores {
   // Like kube-proxy, it leaves out the slices of headless Services.
   const labelSelector = '!service.kubernetes.io/headless';
   const slices = caches.watch<ReadyPods>(endpointSlices, { trim: trimSlice, indexes: SLICE_INDEXES, labelSelector });
   const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
   const selectors = caches.watch(services, { trim: trimServiceToSelector, labelSelector: `!${SERVICE_KIND_LABEL}` });
+  const getProxyLagMs = trackProxyLag(stores.nodes, syncSeconds);
   return {
+    getProxyLagMs,
     services: selectors,
-    listFormerServices: trackFormerServices(selectors, nowMs),
+    listFormerServices: trackFormerServices(selectors, nowMs, getProxyLagMs),
     budgets: caches.watch(budgetType, { trim: trimBudgetToSelector }),
     endpoints: new Endpoints(slices, stores.pods, nowMs),
     findUnreadySinceMs: trackSyncTimes(stores.pods, nowMs),

@@ -11,6 +11,7 @@ import { MAX_LEASE_SECONDS, MIN_LEASE_SECONDS } from '../core/installation/lease
 import type { SdkProgram } from '../core/pods/agones-sdk.ts';
 import { DEFAULT_BUSYBOX_IMAGE } from '../core/pods/busybox.ts';
 import type { ResticImage } from '../core/restic/pod.ts';
+import { MAX_SYNC_SECONDS } from '../core/services/proxy-lag.ts';
 import { DEFAULT_LIST_NAME } from '../crds/api.ts';
 import { isDnsLabel } from '../crds/primitives.ts';
 import {
@@ -49,6 +50,8 @@ export interface ControllerConfig {
   outageAfterMs: number;
   /** How long Holdfast may delay a drain. Absent for no limit. */
   maxDrainMs?: number;
+  /** 0 to follow the platform. */
+  kubeProxySyncSeconds: number;
   resultValidMs: number;
   logLevel: LogLevel;
   /** Client-side rate limit for writes to the API server. */
@@ -139,6 +142,13 @@ const OUTAGE_AFTER = setting(
   '30',
   integerBetween(5, 3_600),
   'how long Temporal may be unavailable before the leader replaces missing pods without it',
+);
+const KUBE_PROXY_SYNC = setting(
+  '--kube-proxy-sync-seconds',
+  'n',
+  '0',
+  integerBetween(0, MAX_SYNC_SECONDS),
+  "kube-proxy's minSyncPeriod, which a restart behind a Service waits for; 0 means 10 on GKE, and 1 elsewhere",
 );
 export const LOG_LEVEL = setting(
   '--log-level',
@@ -257,6 +267,7 @@ export const SETTINGS: readonly Setting[] = [
     LEADER_ELECTION_NAMESPACE,
     LEASE_SECONDS,
     OUTAGE_AFTER,
+    KUBE_PROXY_SYNC,
     LOG_LEVEL,
     WRITE_QPS,
     WRITE_BURST,
@@ -299,6 +310,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     leaseSeconds: read<number>(LEASE_SECONDS),
     outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,
     maxDrainMs: readMaxDrainMs(read),
+    kubeProxySyncSeconds: read<number>(KUBE_PROXY_SYNC),
     resultValidMs: readResultValidMs(read),
     logLevel: read<LogLevel>(LOG_LEVEL),
     writes: { qps: read<number>(WRITE_QPS), burst: read<number>(WRITE_BURST) },

@@ -1,4 +1,5 @@
 /** Knows which pods the EndpointSlices list as ready, and when each has left them. A slice does not say when it was written. */
+import { MAX_SYNC_SECONDS } from '../../core/services/proxy-lag.ts';
 import { deleteExpired } from '../../core/util/expiry.ts';
 import { SERVICE_NAME_LABEL } from '../../core/well-known-keys.ts';
 import type { Departure } from '../../core/workload/plan/types.ts';
@@ -7,7 +8,7 @@ import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 
 /** Far longer than a drain. After it, the pod's own conditions show that the drain is over. */
-const KEEP_MS = 10_000;
+const KEEP_MS = 2 * MAX_SYNC_SECONDS * 1_000;
 
 /** Every replica caches the slices of the whole cluster, so the UIDs of the ready pods are one string. */
 export interface ReadyPods extends KubernetesObject {

@@ -248,6 +248,7 @@ function buildObservedState(
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
     listReadyReaders: createReaderLister(ports.readers, key.namespace),
     findDeparture: ports.readers?.endpoints.findDeparture,
+    proxyLagMs: ports.readers?.getProxyLagMs(),
     findUnreadySinceMs: ports.readers?.findUnreadySinceMs,
     seesEndsSinceMs: ports.endedPods?.sinceMs,
     listEndedPods: () => ports.endedPods?.list(key.namespace) ?? [],

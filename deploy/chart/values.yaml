@@ -126,6 +126,10 @@ deployments:
 # down. 0 means no limit. See docs/guides/drains.md.
 maxDrainSeconds: 0
 
+# kube-proxy's minSyncPeriod. A server behind a Service restarts a second more than this after it has left the Service.
+# 0 means 10 on GKE, and 1 elsewhere. Set 1 on GKE with Dataplane V2.
+kubeProxySyncSeconds: 0
+
 # Validating webhooks, served by two pods of their own. See docs/guides/drains.md.
 admission:
   # Evictions and deletions of servers wait either way. If true, each of them starts the pod's hook, also without a cordon,

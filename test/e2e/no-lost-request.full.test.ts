@@ -1,4 +1,6 @@
 /** Updates in place with default settings, and kube-proxy between the clients and the servers. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, test } from 'vitest';
 import { PodWatch } from '../../tools/bench/pod-watch.ts';
 import { GAME_PORT, GAME_QUERY } from '../../tools/bench/real-nodes/objects.ts';
@@ -10,6 +12,7 @@ import { gameImage, publishGameServer } from '../../tools/devstack/arena/image.t
 import { gameWorkload } from '../../tools/devstack/arena/workload.ts';
 import { ddnetImage } from '../../tools/devstack/games/images.ts';
 import { publishCachedImages } from '../../tools/devstack/images/cached.ts';
+import { nodeAddresses } from '../../tools/devstack/real-nodes/addresses.ts';
 import { REAL_NODE_PREREQUISITES } from '../../tools/devstack/real-nodes/prerequisites.ts';
 import { countLostRequests } from '../../tools/devstack/service-load.ts';
 import { REQUESTS_PER_SECOND } from '../../tools/devstack/service-load-process.ts';
@@ -91,5 +94,34 @@ describeWith(REAL_NODE_PREREQUISITES, 'five rolls in place behind a Service', ()
       await eventually('the pods are gone', async () => (await podsOf(cluster, name)).length === 0);
     });
     expect(outage.lost, 'the client notices a loss').not.toEqual([]);
+  });
+
+  test.for([0, 5])("lose no request with GKE's kube-proxy and a preStop sleep of %i s", async (seconds, { expect }) => {
+    for (const number of [1, 2]) {
+      const node = nodeAddresses(number).name;
+      const path = join(cluster.stack.dir, 'nodes', node, 'kube-proxy.json');
+      const config = JSON.parse(readFileSync(path, 'utf8'));
+      writeFileSync(path, JSON.stringify({ ...config, iptables: { minSyncPeriod: '10s', syncPeriod: '1m' } }));
+      await cluster.stack.process(`real-${number}-kube-proxy`).restart();
+      await cluster.kubectl('label', '--overwrite', 'node', node, 'cloud.google.com/gke-nodepool=games');
+    }
+    const [{ target, imageOf }, name] = [GAMES[1], `slow-${seconds}`];
+    const workload = `GameDeployment/${name}`;
+    const spec = { replicas: 4, updateStrategy: { type: 'InplaceUpdate', maxUnavailable: 2, maxSurge: 0 } };
+    const container = { image: imageOf(1), ...(seconds > 0 && { lifecycle: { preStop: { sleep: { seconds } } } }) };
+    await cluster.apply(buildService(name, { port: target.port, protocol: target.protocol }));
+    await cluster.apply(gameWorkload(name, { spec, container }));
+    await cluster.waitFor(workload, 'Ready');
+    const ip = (await cluster.get('service', name)).spec.clusterIP;
+
+    const { lost } = await countLostRequests(cluster.stack, { ...target, ip }, async () => {
+      await cluster.setImage(workload, imageOf(2));
+      await cluster.waitFor(workload, 'Ready');
+    });
+
+    expect(lost).toEqual([]);
+    expect(await podsOf(cluster, name)).toMatchObject(
+      Array(4).fill({ status: { containerStatuses: [{ restartCount: 1 }] } }),
+    );
   });
 });

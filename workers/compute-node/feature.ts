@@ -75,7 +75,8 @@ export async function setUpComputeNodes(
     servedNamespaces,
     unreachableAfterMs: config.unreachableAfterMs,
     createClient: createMemberClient,
-    onConnection({ cache }) {
+    onConnection({ cache, client: clusterClient }) {
+      if (clusterClient === client) cache.kubeProxySyncSeconds = context.config.kubeProxySyncSeconds;
       cache.deadlineAfter = (startMs) => deadlineAfter(startMs, maxDrainMs, nowMs());
       changes.follow(cache);
     },

@@ -46,7 +46,7 @@ const WRITE_GRACE_TIME = '10 seconds';
 
 export function setUpWorkloads(context: FeatureContext): Feature {
   const { config, ports, caches, temporalHealth, isFallbackDue, isStandby } = context;
-  const readers = watchReadyReaders(caches, ports);
+  const readers = watchReadyReaders(caches, ports, config.kubeProxySyncSeconds);
   const services = watchServerServices(caches);
   const endedPods = rememberEndedPods(
     ports.stores.pods,

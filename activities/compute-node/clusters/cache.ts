@@ -90,6 +90,8 @@ export class ClusterCache {
   readonly userBudgets = new ObjectStore<DisruptionBudget>();
   /** Set if the controller has `--max-drain-seconds`. */
   deadlineAfter = (_startMs: number): DrainDeadline | undefined => undefined;
+  /** `--kube-proxy-sync-seconds` describes only the controller's own cluster. */
+  kubeProxySyncSeconds: number | undefined;
   /** A fencing operator may delete a Node right after its taint, before any workflow has observed that. */
   readonly #deletedOutOfService = new Set<string>();
 

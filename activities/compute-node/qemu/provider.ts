@@ -13,8 +13,8 @@ import {
   type StoredVm,
 } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
+import { readDrainSeconds } from '../../../core/compute-node/pod/containers.ts';
 import { listBypassedTaints } from '../../../core/compute-node/pod/evicting-taints.ts';
-import { drainSecondsOf } from '../../../core/compute-node/pod/probes.ts';
 import { renderVmPod, userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
 import {
   imagePatch,
@@ -25,6 +25,7 @@ import {
 import { cutsPower } from '../../../core/compute-node/power.ts';
 import { withRecordedFence } from '../../../core/compute-node/restore/fence.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { decideProxyLag } from '../../../core/services/proxy-lag.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -49,7 +50,7 @@ function podGraceSeconds(vm: PlacedVm, pod: Pod): number {
   const { restart } = vm.status.power;
   const isRestart = !isTerminating(vm) && restart?.result === 'Pending';
   const guestSeconds = isRestart ? restart.gracePeriodSeconds : vm.spec.terminationGracePeriodSeconds;
-  return drainSecondsOf(vm.status.placement.machine) + guestSeconds + AGENT_SHUTDOWN_SECONDS;
+  return readDrainSeconds(pod) + guestSeconds + AGENT_SHUTDOWN_SECONDS;
 }
 
 export class QemuProvider implements VmProvider {
@@ -112,6 +113,7 @@ export class QemuProvider implements VmProvider {
       definition: toDefinition(vm, placement, instance),
       bypassesScheduler: bypassesScheduler(vm, instance),
       drainingTaints: listBypassedTaints(instance),
+      proxyLagMs: decideProxyLag(this.#cache.nodes.list(), this.#cache.kubeProxySyncSeconds).ms,
     };
     await withLimitRanges(this.#client, vm.metadata.namespace ?? '', (limitRanges) =>
       ensure(this.#client, pods, withInitialMetadata(vm, renderVmPod({ ...input, limitRanges }), runtime)),

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { judgeNodes } from './nodes.ts';
+import { describeProxyLag, judgeNodes } from './nodes.ts';
 
 const HOT_PATCH = {
   metadata: { annotations: { 'holdfast.dev/hot-patch': '{"container":"game","paths":["/srv"],"signal":"SIGHUP"}' } },
@@ -25,4 +25,15 @@ it.each([
     spec: { template, updateStrategy: { type } },
   } as unknown as GameWorkload;
   expect(judgeNodes(nodes, [workload])).toMatchObject([{ status, message: expect.stringContaining(message) }]);
+});
+
+const GKE = { 'cloud.google.com/gke-nodepool': 'games' };
+
+it.each([
+  [{}, [], /stops 2 s after .* by default/],
+  [GKE, [], /stops 11 s after .* GKE's kube-proxy/],
+  [GKE, ['--kube-proxy-sync-seconds=4'], /stops 5 s after .* as the chart value/],
+])('says which wait applies on nodes with %j and the flags %j', (labels, args, message) => {
+  const controller = { metadata: { name: 'holdfast' }, spec: { template: { spec: { containers: [{ args }] } } } };
+  expect(describeProxyLag([{ metadata: { name: 'a', labels } }], { controller }).message).toMatch(message);
 });

@@ -1,8 +1,9 @@
 /** The containers of a VM's pod. */
 
-import type { Container } from '../../../crds/kubernetes.ts';
+import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import { fromField, OWN_POD_VARIABLES } from '../../pods/agent-pod.ts';
 import { CONTAINER_DEFAULTS, restrictedContext, rootContext } from '../../pods/container-defaults.ts';
+import { findContainer } from '../../pods/containers.ts';
 import {
   AGENT_CONTAINER,
   AGENT_IMAGE_ANNOTATION,
@@ -14,7 +15,7 @@ import {
 import { hasAnyTap, NETWORK_INIT_CAPABILITIES } from '../pod-network.ts';
 import type { NodeRuntime, VmDefinition } from '../protocol.ts';
 import { AGENT_IMAGE_VARIABLE, cdromDirectoryName } from './layout.ts';
-import { drainSecondsOf, qemuProbe } from './probes.ts';
+import { qemuProbe } from './probes.ts';
 import { agentResources, qemuResources, type ResourceInput } from './resources.ts';
 import { dataDiskDevices, dataDiskMounts, MOUNTS } from './volumes.ts';
 
@@ -107,9 +108,12 @@ function agentContainer({ runtime, resources, definition }: ContainerInput): Con
   };
 }
 
-export function vmContainer({ runtime, resources, definition }: ContainerInput): Container {
+/** A pod keeps the drain that it was created with. */
+export const readDrainSeconds = ({ spec }: Pod): number =>
+  Number((findContainer(spec, VM_CONTAINER)?.args as string[] | undefined)?.[1] ?? 0);
+
+export function vmContainer({ runtime, resources, definition }: ContainerInput, drainSeconds = 0): Container {
   const needsDevices = hasAnyTap(definition.network) || runtime.accelerator === 'kvm';
-  const drainSeconds = drainSecondsOf(definition);
   return {
     ...CONTAINER_DEFAULTS,
     name: VM_CONTAINER,

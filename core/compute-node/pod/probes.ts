@@ -1,5 +1,6 @@
 /** The readiness probe of a VM's pod. See docs/adr/0025-vm-pod.md. */
 import type { GuestProbe } from '../../../crds/compute/readiness-probe.ts';
+import { SLICE_LAG_MS, USUAL_PROXY_LAG_MS } from '../../services/proxy-lag.ts';
 import { AGENT_PORT, usesTap } from '../pod-network.ts';
 import type { VmDefinition } from '../protocol.ts';
 
@@ -27,12 +28,11 @@ const TAP_FAILURE_THRESHOLD = 10;
 export const probeOfAgent = ({ network, readinessProbe }: ProbedVm): AgentProbe | undefined =>
   !usesTap(network) || (readinessProbe?.periodSeconds ?? 0) > MAX_KUBELET_PERIOD_SECONDS ? readinessProbe : undefined;
 
-/** For the controller of EndpointSlices, and two syncs of kube-proxy. */
-const DRAIN_SECONDS = 3;
-
 /** How long the guest of a deleted pod runs on before its shutdown. A readiness probe says that it has clients. */
-export const drainSecondsOf = ({ readinessProbe }: Pick<ProbedVm, 'readinessProbe'> = {}): number =>
-  readinessProbe === undefined ? 0 : DRAIN_SECONDS;
+export const drainSecondsOf = (
+  { readinessProbe }: Pick<ProbedVm, 'readinessProbe'>,
+  proxyLagMs: number = USUAL_PROXY_LAG_MS,
+): number => (readinessProbe === undefined ? 0 : (SLICE_LAG_MS + proxyLagMs) / 1_000);
 
 /** A probe on the agent's container would start as failed after each agent restart. One on qemu's keeps its result. */
 export function qemuProbe(vm: ProbedVm): GuestProbe {

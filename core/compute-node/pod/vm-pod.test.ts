@@ -9,6 +9,7 @@ import { podMemoryMiB } from '../overhead.ts';
 import { podRequests } from '../placement/requests.ts';
 import type { NodeRuntime } from '../protocol.ts';
 import { renderCleanupPod } from './cleanup-pod.ts';
+import { readDrainSeconds } from './containers.ts';
 import { renderVmPod } from './vm-pod.ts';
 
 const PLACEMENT: Placement = {
@@ -32,9 +33,9 @@ const RUNTIME: NodeRuntime = {
 };
 const UNPRIVILEGED = { network: { mode: 'User' }, root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
 
-function render({ spec = {}, placement = PLACEMENT, runtime = RUNTIME, bootCount = 0 } = {}): Pod {
+function render({ spec = {}, placement = PLACEMENT, runtime = RUNTIME, bootCount = 0, proxyLagMs = 2_000 } = {}): Pod {
   const vm = computeNode('db', spec, { placement, bootCount }) as PlacedVm;
-  return renderVmPod({ vm, placement, runtime, definition: toDefinition(vm, placement, {}) });
+  return renderVmPod({ vm, placement, runtime, proxyLagMs, definition: toDefinition(vm, placement, {}) });
 }
 
 const containersWith = ({ spec }: Pod, text: string): string[] =>
@@ -122,4 +123,12 @@ test.each(['', '..', `${PLACEMENT.instanceId}/..`])('the instance ID "%s" never 
   const placement = { ...PLACEMENT, instanceId };
   expect(() => renderCleanupPod(placement, RUNTIME)).toThrow('instanceId');
   expect(() => render({ placement })).toThrow('instanceId');
+});
+
+test("a guest with a probe outlasts its cluster's proxies, and keeps its whole grace period", () => {
+  const machine = { vcpus: 1, memoryMiB: 128, readinessProbe: { tcpSocket: { port: 22 } } };
+  const probed = { placement: { ...PLACEMENT, machine } as Placement, spec: { terminationGracePeriodSeconds: 60 } };
+  const pods = [render(probed), render({ ...probed, proxyLagMs: 11_000 }), render({ proxyLagMs: 11_000 })];
+  expect(pods.map(readDrainSeconds)).toEqual([3, 12, 0]);
+  expect(pods[1]!.spec.terminationGracePeriodSeconds).toBe(72);
 });

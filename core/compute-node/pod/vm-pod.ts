@@ -39,6 +39,8 @@ interface VmPodInput {
   limitRanges?: readonly LimitRange[];
   bypassesScheduler?: boolean;
   drainingTaints?: readonly Taint[];
+  /** Of the VM's cluster. */
+  proxyLagMs?: number;
 }
 
 export function renderVmPod({
@@ -49,11 +51,13 @@ export function renderVmPod({
   limitRanges = [],
   bypassesScheduler,
   drainingTaints = [],
+  proxyLagMs,
 }: VmPodInput): Pod {
   const name = instanceName(vm.metadata.name, placement.instanceId);
   const root = rootDiskOf(vm, placement);
   const isNodeLocal = root.diskId !== undefined;
   const containers = { resources: { placement, limitRanges }, runtime, definition, isNodeLocal };
+  const drainSeconds = drainSecondsOf(definition, proxyLagMs);
   const mesh = meshMetadata(definition.network, vm.spec.network.podAnnotations);
   return {
     apiVersion: 'v1',
@@ -80,14 +84,14 @@ export function renderVmPod({
       priorityClassName: VM_PRIORITY_CLASS,
       restartPolicy: 'Always',
       // With 0, the API server would remove a deleted pod before the kubelet has confirmed that qemu is gone.
-      terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds + drainSecondsOf(definition)),
+      terminationGracePeriodSeconds: Math.max(1, vm.spec.terminationGracePeriodSeconds + drainSeconds),
       serviceAccountName: AGENT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       imagePullSecrets: pullSecrets(definition, runtime),
       securityContext: securityContext(definition),
       initContainers: initContainers(containers),
-      containers: [vmContainer(containers)],
+      containers: [vmContainer(containers, drainSeconds)],
       volumes: [
         ...rootVolumes(root),
         ...dataDiskVolumes(placement.machine?.dataDisks),

@@ -55,3 +55,39 @@ it.each([
   expect(planAt(NOW + 3_999)).toMatchObject({ moves: [], lookAgainAtMs: NOW + 4_000 });
   expect(planAt(NOW + 4_000).moves).toMatchObject([{ act: 'patch-images' }]);
 });
+
+describe('a pod that has just left its EndpointSlices', () => {
+  const inPlace = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
+  const graced = { updateStrategy: { ...inPlace, inPlaceUpdateStrategy: { gracePeriodSeconds: 13 } } };
+
+  function planAt(nowMs: number, proxyLagMs: number, seconds: number, spec: object, atMs = NOW) {
+    const pod = aPod('r1')
+      .condition({ ...CLOSED, lastTransitionTime: iso(NOW) })
+      .notReady(0)
+      .with((own) => Object.assign(own.spec.containers[0]!, { lifecycle: { preStop: { sleep: { seconds } } } }))
+      .build();
+    return plan({
+      spec: { updateStrategy: inPlace, ...spec },
+      pods: [pod],
+      listReadyReaders: () =>
+        listReadyReaders([{ metadata: { name: 'web' }, spec: { selector: { app: 'lobby' } } }], []),
+      findDeparture: () => ({ atMs, isSeen: true }),
+      ...{ proxyLagMs, nowMs },
+    });
+  }
+
+  it.each([
+    ['slow proxies', 11_000, 0, {}, 11_000],
+    ['its grace period, which runs beside them', 11_000, 0, graced, 14_000],
+    ['what its preStop sleep leaves', 11_000, 5, {}, 6_000],
+    ['its whole grace period despite a sleep', 2_000, 5, graced, 14_000],
+  ])('waits for %s', (_, lagMs, seconds, spec, waitMs) => {
+    expect(planAt(NOW + waitMs - 1, lagMs, seconds, spec)).toMatchObject({ moves: [], lookAgainAtMs: NOW + waitMs });
+    expect(planAt(NOW + waitMs, lagMs, seconds, spec).moves).toMatchObject([{ act: 'patch-images' }]);
+  });
+
+  it('restarts at once with a long sleep, but not before it has left', () => {
+    expect(planAt(NOW, 2_000, 5, {}).moves).toMatchObject([{ act: 'patch-images' }]);
+    expect(planAt(NOW, 2_000, 5, {}, Number.POSITIVE_INFINITY)).toMatchObject({ moves: [], lookAgainAtMs: NOW + 500 });
+  });
+});

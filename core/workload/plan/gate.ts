@@ -34,7 +34,7 @@ function mayPatchAtOnce(snapshot: PlanSnapshot, view: PodView): boolean {
   // New labels would hide a Service from the drain, or put the pod into one while it is still Ready.
   if (changesProxiedServices(restart)) return false;
   // A patch that delivers files stops no container, so the drain runs beside it.
-  return deliversFiles(restart) || getDrainEndMs(snapshot, view) <= snapshot.input.nowMs;
+  return deliversFiles(restart) || getDrainEndMs(snapshot, view, snapshot.target) <= snapshot.input.nowMs;
 }
 
 /** A pod that is not serving skips the grace period. */

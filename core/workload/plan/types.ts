@@ -253,6 +253,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> extends Plan
   listReadyReaders?: () => readonly ReadyReader[] | undefined;
   /** Without this function, no restart waits for proxies. Without an answer, it waits a fixed time. */
   findDeparture?: (pod: Pod, services: readonly string[]) => Departure | undefined;
+  /** From `decideProxyLag`. Defaults to that of a usual cluster. */
+  proxyLagMs?: number;
   /** For a pod that has become unready in a delivery: a time at which it was so already. Without it, the wait is fixed. */
   findUnreadySinceMs?: (pod: Pod) => number;
   /** The recently deleted worlds of the namespace, as far as this process has seen them end. */

@@ -72,6 +72,9 @@ spec:
             {{- if gt (int .Values.leaseSeconds) 10 }}
             - --lease-seconds={{ int .Values.leaseSeconds }}
             {{- end }}
+            {{- with .Values.kubeProxySyncSeconds }}
+            - --kube-proxy-sync-seconds={{ int . }}
+            {{- end }}
             {{- with .Values.maxDrainSeconds }}
             - --max-drain-seconds={{ int . }}
             {{- end }}

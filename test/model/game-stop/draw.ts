@@ -53,6 +53,13 @@ export const WORLD_FEATURES = {
 /** Only a scope that has this draws it. In the other runs, the node has every image. */
 export const PULL_FEATURES = { pulls: ['slow', 'failed', 'refused'] } as const;
 
+/** Only a scope that has these draws them, because they matter only to a restart in place behind a Service. */
+export const PROXY_FEATURES = {
+  platform: ['usual', 'gke'],
+  /** The containers with a `preStop` sleep. The grace period ends one that is `tooLong`. */
+  preStop: ['none', 'game', 'all', 'tooLong'],
+} as const;
+
 const FEATURES = {
   kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],
   strategy: ['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'],
@@ -105,7 +112,9 @@ const FAULTS = [
 
 export type Fault = (typeof FAULTS)[number];
 type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
-type Features = Values<typeof FEATURES> & Partial<Values<typeof WORLD_FEATURES & typeof PULL_FEATURES>>;
+type Features = Values<typeof FEATURES> &
+  Partial<Values<typeof WORLD_FEATURES & typeof PULL_FEATURES & typeof PROXY_FEATURES>>;
+
 /** Narrows features to the values under which a promise applies. */
 export type Scope = { [Name in keyof Features]?: readonly Features[Name][] };
 

@@ -46,7 +46,7 @@ export const excuses = new Excuses({
   // The budget and the readiness gate. `FreePodBudget` checks what a fleet must keep instead, and has no excuse.
   budgetOfFleet: "A busy fleet's update can leave fewer free servers than `replicas - maxUnavailable`",
   gateDisabled: 'Services still send traffic to a restarting pod if you disable the readiness gate',
-  slicesUnknown: 'or 3 to 4 seconds after it turned unready if Holdfast cannot watch them.',
+  slicesUnknown: 'or 1 to 2 seconds later if Holdfast cannot watch them.',
   gateOfHotPatch: 'or use a hot patch without its loader sidecar.',
   // Images
   pullPodRefused: 'Where pull pods are refused, servers stop without waiting for their images.',

@@ -16,6 +16,7 @@ import { isTerminating } from '../../../core/pods/predicates.ts';
 import { toNewerWorlds } from '../../../core/pods/world-record.ts';
 import { newControllerRevision } from '../../../core/revisions/revisions.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';
+import { decideProxyLag } from '../../../core/services/proxy-lag.ts';
 import { controllerReferenceTo, isControlledBy } from '../../../core/util/ownership.ts';
 import { CORDON_TAINT, POD_UID_LABEL } from '../../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../../core/workload/plan/disruption.ts';
@@ -256,6 +257,7 @@ export class Holdfast {
       hookTemplates: HOOK_TEMPLATES,
       listReadyReaders: () => this.#listReadyReaders(),
       findDeparture: this.#world.proxy.endpoints.findDeparture,
+      proxyLagMs: decideProxyLag(this.#world.proxy.nodes).ms,
       findUnreadySinceMs: this.#findUnreadySinceMs,
       seesEndsSinceMs: this.#endedPods?.sinceMs,
       listEndedPods: () => this.#endedPods?.list('default') ?? [],

@@ -91,8 +91,11 @@ function buildTemplate(
     ...(name === queried ? [{ name: 'query', containerPort: QUERY_PORT }] : []),
   ];
   const probe = draw.probe !== 'none' && { readinessProbe: { tcpSocket: { port: 7000 } } };
+  const lifecycle = { preStop: { exec: { command: ['sleep', draw.preStop === 'tooLong' ? '60' : '4'] } } };
+  const sleeps = (draw.preStop ?? 'none') !== 'none';
   const main = {
     ...probe,
+    ...(sleeps && { lifecycle }),
     name: 'game',
     image: `game:${game}`,
     ports: portsOf('game'),
@@ -100,12 +103,19 @@ function buildTemplate(
     volumeMounts: [{ name: 'settings' }],
   };
   const restartPolicy = draw.faults.includes('sidecarExit') ? 'Never' : undefined;
-  const helper = { ...probe, name: 'side', image: `side:${side}`, ports: portsOf('side'), restartPolicy };
+  const helper = {
+    ...probe,
+    ...(sleeps && draw.preStop !== 'game' && { lifecycle }),
+    name: 'side',
+    image: `side:${side}`,
+    ports: portsOf('side'),
+    restartPolicy,
+  };
   const containers = { none: [main], first: [helper, main], last: [main, helper] }[draw.sidecar];
   const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
   const tolerations = [{ operator: 'Exists', tolerationSeconds: 300 }];
   const spec = {
-    terminationGracePeriodSeconds: 1,
+    terminationGracePeriodSeconds: sleeps ? 6 : 1,
     containers,
     volumes,
     ...(draw.removal === 'taint' && { tolerations }),

@@ -6,6 +6,7 @@ import { conditionOf } from '../../../core/pods/predicates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { actualStatusOf, isUp } from './containers.ts';
+import type { Draw } from './draw.ts';
 import { excuses } from './excuses.ts';
 import { minReadyOf } from './manifests.ts';
 import { countWithStale } from './progress.ts';
@@ -55,6 +56,12 @@ interface Write {
   isHot: boolean;
 }
 
+/** How long every container that the write stops goes on serving. A player who joins meanwhile is not counted. */
+function getSleepMs({ preStop = 'none', players }: Draw, { before, after }: Write): number {
+  const stopsSidecar = isUp(before, 'side') && !isUp(after, 'side');
+  return players === 'none' ? { none: 0, game: stopsSidecar ? 0 : 4_000, all: 4_000, tooLong: 6_000 }[preStop] : 0;
+}
+
 export function findTrustInReady(world: World, { spec }: GameWorkload, write: Write): string | undefined {
   const { draw, api } = world;
   const { before, after, isFirst, isHot } = write;
@@ -65,7 +72,8 @@ export function findTrustInReady(world: World, { spec }: GameWorkload, write: Wr
     if (!excuses.apply({ gateDisabled: draw.gate === 'disabled', gateOfHotPatch }))
       return 'a pod restarted with its gate open';
   }
-  const isRouted = world.hasReader && draw.readers !== 'budget' && world.proxy.routesTo(before);
+  const isRouted =
+    world.hasReader && draw.readers !== 'budget' && world.proxy.routesTo(before, getSleepMs(draw, write));
   const slicesUnknown = draw.readers === 'unknown' && draw.lateSlices;
   if (isRestart && isRouted && isClosed(before) && !excuses.apply({ slicesUnknown, gateOfHotPatch: isHot }))
     return 'a pod restarted while it got requests';

@@ -1,7 +1,7 @@
 /** The EndpointSlice of the Service `lobby`, Holdfast's cache of it, and the kube-proxy that follows it. */
 import { Endpoints, type ReadyPods, SLICE_INDEXES, trimSlice } from '../../../activities/workload/endpoints.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import type { Random } from '../random.ts';
@@ -9,6 +9,7 @@ import type { World } from './world.ts';
 
 /** A second of rest between two slow syncs. On a busy node, 1.57 s were measured. */
 const PROXY_LAG_MS = 2_000;
+const GKE_PROXY_LAG_MS = 11_000;
 const MAX_LATE_TICKS = 4;
 
 export class ServiceProxy {
@@ -27,8 +28,16 @@ export class ServiceProxy {
     this.#startCache();
   }
 
-  routesTo({ metadata: { uid } }: Pod): boolean {
-    return this.#listed.includes(uid) || this.#world.api.nowMs < (this.#leftAtMs.get(uid) ?? 0) + PROXY_LAG_MS;
+  /** What Holdfast can see of the platform. */
+  get nodes(): Node[] {
+    const kubeletVersion = this.#world.draw.platform === 'gke' ? 'v1.34.1-gke.1' : 'v1.34.1';
+    return [{ metadata: { name: 'client' }, status: { nodeInfo: { kubeletVersion } } }];
+  }
+
+  routesTo({ metadata: { uid } }: Pod, inMs = 0): boolean {
+    const { api, draw } = this.#world;
+    const lagMs = draw.platform === 'gke' ? GKE_PROXY_LAG_MS : PROXY_LAG_MS;
+    return this.#listed.includes(uid) || api.nowMs + inMs < (this.#leftAtMs.get(uid) ?? 0) + lagMs;
   }
 
   /** Call on each tick. A controller that has crashed has forgotten when the pods left. */
