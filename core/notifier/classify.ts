@@ -56,6 +56,7 @@ function toRule([reason, { needs, isRetried, verbs }]: [string, ReasonFacts]): [
 const ROLLOUT_RULES: Rules = {
   ...Object.fromEntries(Object.entries(REASONS).flatMap(toRule)),
   InPlaceNotPossible: { event: 'Failed', needsStall: true },
+  PrewarmFailed: { ...RETRYABLE, needsStall: true },
   ScaledToZero: HELD,
   // The other closed paths show as a game that does not answer or start.
   WebhookUnreachable: RECURRING,

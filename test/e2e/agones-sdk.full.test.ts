@@ -82,7 +82,7 @@ describeWith(VM_PREREQUISITES, 'a game with the Agones SDK', () => {
 
   /** Changes if a pod is replaced, or if any of its containers restarts. */
   async function listContainerIds(): Promise<string[]> {
-    const pods: Pod[] = (await developer.get('pods')).items;
+    const pods: Pod[] = (await developer.get('pods', '--selector=!holdfast.dev/prewarm')).items;
     return pods.flatMap(({ metadata, status }) =>
       [...status!.initContainerStatuses!, ...status!.containerStatuses!].map(
         ({ name, containerID, restartCount }) => `${metadata.name} ${name} ${containerID} ${restartCount}`,

@@ -42,7 +42,7 @@ async function prepare({ apply }: Commands, script: string) {
 
 const waitForServer = ({ get }: Commands, state: string, former?: Pod): Promise<Pod> =>
   eventually(`a server is ${state}`, async () =>
-    ((await get('pods')).items as Pod[]).find(
+    ((await get('pods', '--selector=!holdfast.dev/prewarm')).items as Pod[]).find(
       (pod) => pod.metadata.uid !== former?.metadata.uid && isReady(pod) && playerStateOf(pod) === state,
     ),
   );

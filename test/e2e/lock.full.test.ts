@@ -44,7 +44,8 @@ const guard = (name: string, spec: object) => ({
   spec: { selector: { matchLabels: { app: name } }, ...spec },
 });
 
-const listPods = async ({ get }: Commands): Promise<Pod[]> => (await get('pods')).items;
+const listPods = async ({ get }: Commands): Promise<Pod[]> =>
+  (await get('pods', '--selector=!holdfast.dev/prewarm')).items;
 
 const waitForPod = (commands: Commands, app: string, state?: string): Promise<Pod> =>
   eventually(`${app} is ${state ?? 'ready'}`, async () =>

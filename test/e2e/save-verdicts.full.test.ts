@@ -81,7 +81,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a world', () => {
     const user = await createDeveloper(games, context);
     const build = (version: number, changes?: Partial<Game>) =>
       buildWorld(kind, version, { ...game, ...changes }, `/var/lib/worlds/${user.namespace}`);
-    const listPods = async (): Promise<Pod[]> => (await user.get('pods')).items;
+    const listPods = async (): Promise<Pod[]> => (await user.get('pods', '--selector=!holdfast.dev/prewarm')).items;
     await user.apply(build(1));
     const subject = kind.startsWith('Game') ? `${kind.toLowerCase()}/world` : 'playerguard/world';
     if (!kind.startsWith('Game')) await user.apply(GUARD);

@@ -85,7 +85,7 @@ export class Shop {
   /** Waits until the pods of all other versions are gone, including those that terminate. */
   async waitForPods(version: string): Promise<void> {
     const read = async () =>
-      (await this.developer.get('pods')).items.map(({ spec, status }: Pod) => ({
+      (await this.developer.get('pods', '--selector=!holdfast.dev/prewarm')).items.map(({ spec, status }: Pod) => ({
         image: spec?.containers[0]?.image,
         ready: status?.containerStatuses?.every(({ ready }) => ready),
       }));

@@ -33,7 +33,13 @@ test('each revision has the cause of the edit that led to it', async () => {
   await expectCauses('game:1 first', 'game:2 null');
   await cluster.holdfast('status', 'gd/lobby');
   const listPods = () =>
-    cluster.kubectl('get', 'pods', '-o', 'jsonpath={.items[*].metadata.labels.controller-revision-hash}');
+    cluster.kubectl(
+      'get',
+      'pods',
+      '--selector=!holdfast.dev/prewarm',
+      '-o',
+      'jsonpath={.items[*].metadata.labels.controller-revision-hash}',
+    );
   const pods = await listPods();
   await cluster.kubectl('annotate', 'gd/lobby', `${CAUSE}=new\u001b[2J map`);
   await expectCauses('game:1 first', 'game:2 new [2J map');

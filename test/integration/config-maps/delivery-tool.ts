@@ -36,7 +36,7 @@ export async function untilModes(cluster: Pick<Cluster, 'get'>, expected: string
   const modeOf = async ({ metadata, spec }: Pod) =>
     `${metadata.labels?.app}=${(await cluster.get(`configmap/${listConfigMapNames(spec)[0]}`)).data.mode}`;
   await eventually(`the pods have ${expected}`, async () => {
-    const pods: Pod[] = (await cluster.get('pods')).items;
+    const pods: Pod[] = (await cluster.get('pods', '--selector=!holdfast.dev/prewarm')).items;
     expect((await Promise.all(pods.map(modeOf))).sort().join(' ')).toBe(expected);
     return true;
   });

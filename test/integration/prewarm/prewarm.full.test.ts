@@ -104,12 +104,12 @@ test.concurrent('a failure blocks neither scaling, abort nor rollback, and stops
 
 test.concurrent.each([
   ['continued', 'holdfast.dev/prewarm-failure=continue'],
-  ['opted-out', 'imageloader.webhook.bkbcs.tencent.com-'],
+  ['opted-out', 'imageloader.webhook.bkbcs.tencent.com- holdfast.dev/prewarm=false'],
 ])('%s: the annotation %s releases a failed prewarm', async (name, annotation) => {
   const workload = await start(name, { spec: { replicas: 1 } });
   await cluster.setImage(workload, 'game:404');
   await untilReason(cluster, workload, 'PausedByPrewarm');
-  await cluster.kubectl('annotate', workload, annotation);
+  await cluster.kubectl('annotate', workload, ...annotation.split(' '));
   await untilImages(name, 'game:404');
   await untilWorkflow(name, 'COMPLETED');
 });

@@ -19,7 +19,8 @@ const WORKLOAD_ID = 'gamedeployment/default/match';
 const ROLLOUT_ID = `${WORKLOAD_ID}/rollout`;
 const UPDATE_STRATEGY = { type: 'InplaceUpdate', canary: { steps: [{ partition: '50%' }, { pause: {} }] } };
 
-const listPods = async ({ cluster }: Installation) => (await cluster.list(pods, { namespace: 'default' })).items;
+const listPods = async ({ cluster }: Installation) =>
+  (await cluster.list(pods, { namespace: 'default', labelSelector: '!holdfast.dev/prewarm' })).items;
 const listClaimed = async (installation: Installation) => (await listPods(installation)).filter(isClaimed);
 const identify = (pod: Pod) => ({ name: pod.metadata.name, uid: pod.metadata.uid, address: readAddress(pod) });
 

@@ -107,7 +107,9 @@ async function showFleetDuring(work: Promise<unknown>, operator: Operator): Prom
   await sampleDuring(work, 1000, async () => {
     const { status } = await readFleet(operator);
     const isPaused = status?.conditions?.some(({ type, status }) => type === 'Paused' && status === 'True');
-    const line = formatFleet((await operator.cluster.list(pods, { namespace: KEY.namespace })).items);
+    const line = formatFleet(
+      (await operator.cluster.list(pods, { namespace: KEY.namespace, labelSelector: '!holdfast.dev/prewarm' })).items,
+    );
     if (isPaused || line === lastLine) return;
     console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
     lastLine = line;

@@ -17,7 +17,8 @@ export function checkConnection({ cutOff }: Player): void {
   if (cutOff !== undefined) throw new StopWaitingError(`the player was cut off: ${cutOff}`);
 }
 
-export const listServers = async ({ cluster }: Operator): Promise<Pod[]> => (await cluster.list(pods, SCOPE)).items;
+export const listServers = async ({ cluster }: Operator): Promise<Pod[]> =>
+  (await cluster.list(pods, { ...SCOPE, labelSelector: '!holdfast.dev/prewarm' })).items;
 
 const runningImageOf = ({ status }: Pod): string => status?.containerStatuses?.[0]?.image ?? '';
 

@@ -60,7 +60,8 @@ export const databaseRestored: RehearsalEvent = {
   },
 };
 
-const listPods = async ({ developer }: World): Promise<Pod[]> => (await developer.get('pods')).items;
+const listPods = async ({ developer }: World): Promise<Pod[]> =>
+  (await developer.get('pods', '--selector=!holdfast.dev/prewarm')).items;
 const imageOf = ({ spec }: Pod): string => spec.containers[0]?.image ?? '';
 const imagesOf = (version: number): string[] => [gameImage(version), shopImage(String(version))];
 

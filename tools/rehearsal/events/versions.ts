@@ -69,7 +69,8 @@ export async function waitForPause({ developer }: World, { target }: Application
 async function waitForCrashedShard({ developer }: World): Promise<void> {
   const hasCrashed = ({ spec, status }: Pod): boolean =>
     spec?.containers[0]?.image === gameImage(VERSIONS.bad) && (status?.containerStatuses?.[0]?.restartCount ?? 0) > 0;
-  const check = async (): Promise<boolean> => (await developer.get('pods')).items.some(hasCrashed);
+  const check = async (): Promise<boolean> =>
+    (await developer.get('pods', '--selector=!holdfast.dev/prewarm')).items.some(hasCrashed);
   await waitFor(check, { what: 'a crash of the test shard', intervalMs: 2_000 });
 }
 
