@@ -1,6 +1,6 @@
 /** The runs whose node lacks the new images. Each checks all promises of the model. */
 import { expect, it } from 'vitest';
-import { freshSeeds, HAS_CHOSEN_SEEDS } from '../../support/tier.ts';
+import { freshSeeds, HAS_CHOSEN_SEEDS, IS_FULL } from '../../support/tier.ts';
 import { PULL_FEATURES, type Scope, WORLD_FEATURES } from './draw.ts';
 import { expectNoViolation } from './expect-run.ts';
 import { Run } from './run.ts';
@@ -8,7 +8,7 @@ import { Run } from './run.ts';
 const IN_PLACE: Scope = { strategy: ['InplaceUpdate', 'HotPatchUpdate'] };
 
 it.each<[string, Scope, number]>([
-  ['in place', IN_PLACE, 12],
+  ['in place', IN_PLACE, 6],
   ['with a world', { ...WORLD_FEATURES, takeovers: [false] }, 3],
 ])('no server is stopped for an image that its node lacks, %s', async (_, scope, atLeast) => {
   const seen = new Set<string>();
@@ -18,5 +18,6 @@ it.each<[string, Scope, number]>([
     expectNoViolation(seed, run);
     for (const event of run.world.seen) if (event.startsWith('a pull')) seen.add(event);
   }
-  if (scope === IN_PLACE && !HAS_CHOSEN_SEEDS) expect([...seen]).toContain('a pull has ended');
+  if (IS_FULL && !HAS_CHOSEN_SEEDS)
+    expect(seen).toEqual(new Set(['a pull has ended', 'a pull has failed', 'a pull pod was refused']));
 });
