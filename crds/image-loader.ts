@@ -65,7 +65,7 @@ const specSchema = z.object({
     .describe('Number of nodes that pull at once, up to 100. Defaults to 10.'),
 });
 
-const activePullSchema = z.object({
+export const activePullSchema = z.object({
   node: objectName.describe('Name of the node.'),
   attempt: count.describe('Number of the attempt, from 1.'),
   startTime: timestamp.describe('Time at which the attempt starts.'),

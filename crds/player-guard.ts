@@ -5,6 +5,7 @@ import { type HOLDFAST_API_VERSION, HOLDFAST_GROUP, MAX_GUARD_SERVERS, PLAYER_GU
 import { conditionSchema } from './condition.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hookStepSchema } from './hook-step.ts';
+import { activePullSchema } from './image-loader.ts';
 import { PLAYERS_RULES, playersShape } from './players.ts';
 import { count, listByKey, objectName, observedGeneration, timestamp } from './primitives.ts';
 import { declaredPort } from './provider.ts';
@@ -105,13 +106,47 @@ const lostSaveSchema = z.object({
   template: templateHash,
 });
 
+const MAX_NODES = 5_000;
+const nodeNames = z.array(objectName).max(MAX_NODES);
+const image = z.string().max(1024).describe('The image.');
+const pullError = z.string().max(4096).describe('The latest error.');
+
+const pullSchema = z.object({
+  id: z.string().max(16).describe('A hash of `images` and `podSpec`.'),
+  images: z
+    .array(z.object({ image, imagePullPolicy: z.string().max(16).optional().describe('That of its container.') }))
+    .max(256)
+    .describe('The new images of the template.'),
+  podSpec: z.string().max(65_536).describe('The fields of the template that affect a pull, as JSON.'),
+  user: count.optional().describe('The user of the pull pods.'),
+  nodes: nodeNames.describe('The nodes that need the images.'),
+  loaded: nodeNames.optional().describe('The nodes that have pulled them.'),
+  active: z.array(activePullSchema).max(100).optional().describe('The nodes that are pulling.'),
+  failed: z
+    .array(
+      z.object({
+        node: objectName.describe('Name of the node.'),
+        image: image.optional(),
+        message: pullError,
+        time: timestamp.describe('Time of the failure.'),
+      }),
+    )
+    .max(MAX_NODES)
+    .optional()
+    .describe('The nodes whose last pull has failed.'),
+  refused: z
+    .object({ nodes: nodeNames.describe('Their names.'), message: pullError })
+    .optional()
+    .describe('The nodes whose pull pods were refused. Their updates go on.'),
+});
+
 const statusSchema = z.object({
   observedGeneration,
   conditions: listByKey(conditionSchema, 'type')
     .max(64)
     .optional()
     .describe(
-      '`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload.',
+      '`Protected`, and `NeedsAttention` while there is something to correct. `Prewarming` while an update waits for an image. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload.',
     ),
   pods: count.optional().describe('Number of pods that this guard protects.'),
   players: count.optional().describe('Number of players on all of them. Absent if none has answered.'),
@@ -129,8 +164,10 @@ const statusSchema = z.object({
   lostSave: lostSaveSchema
     .optional()
     .describe('A world that may not have saved. Updates wait until its workload has a new template.'),
+  pulls: z.array(pullSchema).max(MAX_GUARD_SERVERS).optional().describe('The images that updates wait for.'),
 });
 
+export type GuardPull = z.infer<typeof pullSchema>;
 export type GuardWait = z.infer<typeof waitSchema>;
 export type GuardedServer = z.infer<typeof serverSchema>;
 type PlayerGuardSpec = z.infer<typeof specSchema>;

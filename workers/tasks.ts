@@ -63,6 +63,11 @@ export const TASKS = {
     file: 'outage/mode.ts',
     writes: "without Temporal: creates and deletes pods, and writes the workload's status",
   },
+  'outage-pulls': {
+    runsOn: 'leader',
+    file: 'prewarm/outage.ts',
+    writes: "without Temporal: a PlayerGuard's pull pods, and their progress in its status",
+  },
   'outage-hooks': {
     runsOn: 'leader',
     file: 'hooks/outage.ts',

@@ -1,12 +1,15 @@
 /** Reads a pod's guard and owners from the API server, for decisions that a lagging cache must not make. */
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { NativeOwner } from '../../core/guards/owner.ts';
+import { findWantedPull, type PullingServer, type WantedPull } from '../../core/guards/pulls.ts';
 import { findGuard, isGuarded, listDependents, nativeOwnerOf } from '../../core/guards/select.ts';
+import { worldsOf } from '../../core/pods/worlds.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { PlayerGuard } from '../../crds/player-guard.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { listIfInstalled } from '../../kubernetes/missing-crds.ts';
 import {
@@ -17,6 +20,7 @@ import {
   statefulSets,
 } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { readStaying } from '../pods/local-worlds.ts';
 
 type Reader = Pick<KubernetesClient, 'get'>;
 
@@ -75,6 +79,21 @@ export async function hasDeletedOwner(client: Reader, pod: Pod, signal: AbortSig
   const owner = await readNativeOwner(client, pod, signal);
   if (owner === undefined || isDeletedWithPods(owner)) return true;
   return controllerOf(owner)?.kind === 'Deployment' && isDeletedWithPods(await readDeployment(client, owner, signal));
+}
+
+/** What the pod's update must pull first, if the replacement will run on the same node. @throws ApiError */
+export async function readWantedPull(
+  reader: Parameters<typeof readStaying>[0],
+  server: PullingServer,
+  nowMs: number,
+): Promise<WantedPull | undefined> {
+  const { pull, isPinned } = findWantedPull(server, nowMs) ?? {};
+  if (pull === undefined || isPinned) return pull;
+  const staying = await readStaying(reader, worldsOf(server.pod), [server.node!]).catch((error: unknown) => {
+    // An installation that may not read volumes must still update its servers.
+    if (!isApiError(error, 'forbidden')) throw error;
+  });
+  return staying?.length ? pull : undefined;
 }
 
 async function readController<T extends KubernetesObject>(

@@ -4,6 +4,7 @@ import type { PullJob, PullProgress } from '../../core/prewarm/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { RecorderPorts } from '../ports.ts';
 
@@ -13,12 +14,13 @@ export const WORKFLOW_INDEX = 'workflow';
 export interface PrewarmPorts extends Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'nowMs' | 'busyboxImage'> {
   pullPods: StoreReader<Pod>;
   imageLoaders: StoreReader<ImageLoader>;
+  guards: StoreReader<PlayerGuard>;
 }
 
 /** A job with its stored progress. */
 export interface StoredJob {
   /** The object that gets the events. */
-  subject: GameWorkload | ImageLoader;
+  subject: GameWorkload | ImageLoader | PlayerGuard;
   job: PullJob;
   progress: PullProgress;
   /** Does nothing if the progress is unchanged. @throws ApiError with `conflict` if `progress` was out of date. */

@@ -29,6 +29,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
+import { getGuardJob } from './guard-job.ts';
 import { isCachedNodeReady, type PrewarmPorts, type StoredJob } from './ports.ts';
 import { PullPods } from './pull-pods.ts';
 import type { PrewarmKey, PrewarmReport, PrewarmRequest } from './types.ts';
@@ -48,7 +49,7 @@ export async function pullImages(
   const readJob =
     request.kind === 'ImageLoader'
       ? createLoaderJobReader(ports, request, signal)
-      : () => getWorkloadJob(ports, request);
+      : () => (request.kind === 'PlayerGuard' ? getGuardJob : getWorkloadJob)(ports, request);
   const pass = async (): Promise<PrewarmReport> => {
     const stored = await readJob();
     if (stored !== undefined) return await advanceJob(ports, stored, pods, signal);
@@ -56,7 +57,12 @@ export async function pullImages(
     await pods.deleteExcept([]);
     return { phase: 'NotNeeded', message: 'There is nothing to pull' };
   };
-  const progressStore = request.kind === 'ImageLoader' ? ports.imageLoaders : ports.stores.controllerRevisions;
+  const progressStore =
+    request.kind === 'ImageLoader'
+      ? ports.imageLoaders
+      : request.kind === 'PlayerGuard'
+        ? ports.guards
+        : ports.stores.controllerRevisions;
   const endsAtMs = ports.nowMs() + REPORT_INTERVAL_MS;
   let report: PrewarmReport = { phase: 'Pulling', message: 'Waiting for up-to-date caches' };
   while (ports.nowMs() < endsAtMs) {

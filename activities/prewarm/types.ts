@@ -2,9 +2,10 @@
 import type { PullSummary } from '../../core/prewarm/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 
 export interface PrewarmKey {
-  kind: GameWorkload['kind'] | ImageLoader['kind'];
+  kind: GameWorkload['kind'] | ImageLoader['kind'] | PlayerGuard['kind'];
   namespace: string;
   name: string;
 }

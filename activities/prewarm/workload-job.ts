@@ -15,7 +15,7 @@ import { type PrewarmPorts, type StoredJob } from './ports.ts';
 import type { PrewarmKey } from './types.ts';
 
 const getWorkload = ({ stores }: PrewarmPorts, key: PrewarmKey): GameWorkload | undefined =>
-  key.kind === 'ImageLoader' ? undefined : workloadStoreOf(stores, key.kind).get(key);
+  key.kind === 'ImageLoader' || key.kind === 'PlayerGuard' ? undefined : workloadStoreOf(stores, key.kind).get(key);
 
 export function findTarget({ stores }: PrewarmPorts, workload: GameWorkload): string | undefined {
   const { metadata, status } = workload;

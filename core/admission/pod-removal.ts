@@ -13,7 +13,7 @@ import { isWaitRun } from '../hooks/names.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { isPlayerGuard } from '../kinds.ts';
-import { waitingSinceOf, withWaitEnd, withWaitingSince } from '../players/deadline.ts';
+import { hasWaitedTooLong, waitingSinceOf, withWaitEnd, withWaitingSince } from '../players/deadline.ts';
 import { findDrainStart, hasDrainEnded } from '../players/drain.ts';
 import { hasFoundEmpty, hasGivenUp, WAIT_HOOK, WAIT_TEMPLATE, wasOutlastedByPlayers } from '../players/wait.ts';
 import { getMoveMark } from '../pods/marks.ts';
@@ -61,6 +61,8 @@ export interface RemovalInput {
   requester?: Requester;
   /** The request is for a dependency of the pod's guard, and the pod itself stays. */
   isDependency?: boolean;
+  /** Why an update must wait for a pull. Until the deadline, it keeps back the stop, and the hook, which may close the game. */
+  pullWait?: string;
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
   /** The API server's time, if it differs from `stop.nowMs`. */
@@ -79,7 +81,9 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const input = hasAbandonedRun(observed) ? { ...observed, removalRun: undefined } : observed;
   const { stop, workloadRun, removalRun, requester } = input;
   const { pod, count = stop.workload.spec.players ? 'silent' : 0 } = stop;
-  const [runs, problem] = [listRuns(input), findHookProblem(input)];
+  const sinceMs = parseTimestampMs(findWaitStart(input)) || stop.nowMs;
+  const pullWait = hasWaitedTooLong(pod, stop.workload, sinceMs, stop.nowMs) ? undefined : input.pullWait;
+  const [runs, problem] = [listRuns(input), findHookProblem(input) ?? pullWait];
   const step = advanceStop(readServer(pod, { isNodeReady: stop.isNodeReady, removalRun }, stop.nowMs), {
     ...stop,
     runs,
@@ -88,6 +92,7 @@ export function decideRemoval(observed: RemovalInput): RemovalDecision {
     isHookBlocked: problem !== undefined,
   });
   if (step.next === 'stop') {
+    if (pullWait !== undefined) return refuse(pullWait);
     const warning = listStopWarnings(step.permit, pod.metadata.name, count, stop.isForced)
       .map(({ message }) => message)
       .join(' ');

@@ -33,6 +33,7 @@ import { DONE, earlyBackupOf, planBackupKeys } from '../restic/on-stop.ts';
 import { shortHash } from '../util/hash.ts';
 import { hasController } from '../util/ownership.ts';
 import { findOwnerWish, type NativeOwner } from './owner.ts';
+import type { PullHold, WantedPull } from './pulls.ts';
 import { holdsUpdates } from './saves.ts';
 import { asWorkload, DEPENDENCY } from './select.ts';
 import { planGuardedLock } from './shared-volume.ts';
@@ -52,6 +53,9 @@ export interface GuardedPod {
   runs: readonly HookRun[];
   /** From its last answer. */
   players?: number;
+  /** What its update needs on its node, and whether it still waits for that. */
+  pull?: WantedPull;
+  hold?: PullHold;
 }
 
 export interface GuardState {
@@ -66,12 +70,13 @@ export interface GuardState {
 
 /** Undefined once nobody wants the pod gone, as after a rollback or an uncordon. A user's request leaves no trace but its run. */
 export function findWaitCause(
-  { pod, owner, deployment, node, runs }: GuardedPod,
+  { pod, owner, deployment, node, runs, hold }: GuardedPod,
   nowMs: number,
 ): GuardWait['cause'] | undefined {
   if (findStoredRequest(pod, owner, node, nowMs) !== undefined) return 'Deletion';
   const wish = owner && findOwnerWish(pod, owner, deployment);
-  if (wish !== undefined) return wish;
+  // No countdown may announce a restart that a failed pull keeps from coming.
+  if (wish !== undefined && !hold?.isFailed) return wish;
   // A cordon alone is no request, so it must not keep the wait of an update that was rolled back.
   if (isDraining(node) && runs.some((run) => requesterOf(run) !== 'Owner')) return 'Drain';
   return runs.some((run) => requesterOf(run) === 'User') ? 'Deletion' : undefined;
@@ -174,7 +179,7 @@ function toPatch(pod: Pod, labels: Changes, annotations: Changes, finalizers?: s
 
 /**
  * A controller retries a refused deletion with a backoff of up to 1,000 s, but at once if any of its pods changes. So the
- * value changes with the time, with each result, at the deadline, when a replacement starts, and when another save or its backup has ended.
+ * value changes with the time, with each result, at the deadline, when a replacement starts, when a pull ends, and when another save or its backup has ended.
  */
 function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): string | undefined {
   const isWanted = ({ pod, owner }: GuardedPod): boolean => owner !== undefined && Boolean(findOwnerWish(pod, owner));
@@ -191,6 +196,7 @@ function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): stri
       Math.floor(nowMs / WAKE_INTERVAL_MS),
       started,
       ...overdue,
+      ...servers.flatMap(({ hold }) => hold?.message ?? []),
       ...results,
       ...(earlyBackupOf(server.pod) === DONE ? ['backed-up'] : []),
       ...(guard && holdsUpdates(guard) ? ['held'] : []),

@@ -28,6 +28,7 @@ import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { hasFailed } from '../workload/plan/hooks/unused-runs.ts';
 import { BACKUP_CONDITION, DRAINED_CONDITION, START_CONDITION } from '../workload/status/leader-conditions.ts';
 import { findWaitCause, findWaiter, type GuardedPod, type GuardState } from './pods.ts';
+import { listPulls, type PullHold } from './pulls.ts';
 import { describeHalt, type GuardSaves } from './saves.ts';
 import { asWorkload } from './select.ts';
 import { findSharedWorld, hasOwnWorld, needsWorldLock } from './shared-volume.ts';
@@ -63,9 +64,14 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
     .sort((a, b) => Number(Boolean(b.waiting)) - Number(Boolean(a.waiting)) || a.pod.localeCompare(b.pod));
   const { lostSave } = around.saves ?? {};
   const halts = lostSave ? [{ reason: lostSave.reason, message: describeHalt(guard, lostSave.message) }] : [];
+  const holds = state.servers.flatMap(({ hold }) => hold ?? []);
+  const failedPull = holds.find(({ isFailed }) => isFailed);
+  const pulls = listPulls(guard, state.servers).slice(0, MAX_GUARD_SERVERS);
+  const causes = [...servers.flatMap(({ waiting }) => waiting?.cause ?? []), ...holds.map(() => 'Update')];
   const findings = [
     ...listGaps(state, around),
     ...halts,
+    ...(failedPull ? [{ reason: 'PrewarmFailed', message: failedPull.message }] : []),
     ...listStalls(state, around, servers),
     ...(around.backupFailure ? [around.backupFailure] : []),
   ];
@@ -75,22 +81,28 @@ export function buildGuardStatus(state: GuardState, around: GuardSurroundings): 
   return {
     observedGeneration: guard.metadata.generation,
     conditions: [
-      ...stampConditions(guard, [describeProtection(findings, state, around), ...describeWorlds(around)], nowMs),
+      ...stampConditions(
+        guard,
+        [describeProtection(findings, state, around), ...describeWaits(around, holds[0])],
+        nowMs,
+      ),
       ...(attention ? [toAttentionCondition(attention, guard.status?.conditions, nowMs)] : []),
     ],
     pods: servers.length,
     players: counts.length === 0 ? undefined : counts.reduce((sum, count) => sum + count, 0),
-    waiting: [...new Set(servers.flatMap(({ waiting }) => waiting?.cause ?? []))].sort().join() || undefined,
+    waiting: [...new Set(causes)].sort().join() || undefined,
     servers: servers.slice(0, MAX_GUARD_SERVERS),
+    pulls: pulls.length > 0 ? pulls : undefined,
     ...around.saves,
   };
 }
 
-const describeWorlds = ({ startWait, drainedWorlds, backupFailure }: GuardSurroundings): Condition[] =>
+const describeWaits = ({ startWait, drainedWorlds, backupFailure }: GuardSurroundings, hold?: PullHold): Condition[] =>
   Object.entries({
     [START_CONDITION]: startWait,
     [DRAINED_CONDITION]: drainedWorlds,
     [BACKUP_CONDITION]: backupFailure,
+    Prewarming: hold && { reason: 'WaitsForImage', message: hold.message },
   }).flatMap(([type, cause]) =>
     cause ? { type, status: 'True', reason: cause.reason, message: formatStatusMessage(cause.message) } : [],
   );

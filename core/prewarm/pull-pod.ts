@@ -1,7 +1,7 @@
 /** The pod that makes one kubelet pull a job's images, and how to read its result. */
 
 import type { ActivePull } from '../../crds/image-loader.ts';
-import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import type { Container, ContainerStatus, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import type { LimitRange } from '../../crds/limit-range.ts';
 import { assignedUserOf, fitToLimitRanges, type Needs } from '../pods/added-containers.ts';
 import {
@@ -81,6 +81,12 @@ export function findUser(pods: readonly (Pick<Pod, 'spec'> & Partial<Pod>)[]): n
   }
   return undefined;
 }
+
+/** The runtime class is included because it can select another snapshotter. */
+const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
+
+export const pullFieldsOf = (spec: PodSpec): PullJob['podSpec'] =>
+  Object.fromEntries(Object.entries(spec).filter(([field]) => POD_FIELDS.includes(field)));
 
 export const userOfPullPod = (pod: Pod): number | undefined => assignedUserOf(pod, `${CONTAINER_PREFIX}0`);
 

@@ -16,7 +16,7 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { hasImage, lacksImage } from './node-images.ts';
-import { findUser } from './pull-pod.ts';
+import { findUser, pullFieldsOf } from './pull-pod.ts';
 import { readRecord } from './record.ts';
 import { type PullRequest, readRequest } from './request.ts';
 import { DEFAULT_SETTINGS, isOptedIn, isTurnedOff, parsePrewarmSettings } from './settings.ts';
@@ -44,9 +44,6 @@ export interface WorkloadPrewarm {
   /** Names an invalid annotation. Nothing is pulled or updated until it is fixed. */
   problem?: string;
 }
-
-/** The runtime class is included because it can select another snapshotter. */
-const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
 
 /** A pull that has not failed by then has found its image. */
 const FOUND_AFTER_MS = 10_000;
@@ -113,7 +110,7 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
     owner: { apiVersion: 'apps/v1', kind: 'ControllerRevision', name, uid },
     number: revision.revision,
     images,
-    podSpec: Object.fromEntries(Object.entries(template.spec).filter(([field]) => POD_FIELDS.includes(field))),
+    podSpec: pullFieldsOf(template.spec),
     user: findUser([{ spec: template.spec }, ...pods.slice(0, 10)]),
     nodes: (isEveryNodeFirst ? [...podsByNode.keys()].sort() : (readRequest(update)?.nodes ?? [])).filter(needsImages),
   };

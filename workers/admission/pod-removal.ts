@@ -42,7 +42,7 @@ import {
 import { type AllowedRemoval, recordAfterCap, recordRemoval } from './record.ts';
 import { type LongerStop, refuseShortening, removeWithGrace } from './save-grace.ts';
 import { readPodAndNode } from './target.ts';
-import { judgeNextStart, readDrainNotice, withNotice } from './worlds.ts';
+import { judgeNextStart, readDrainNotice, readPullHold, withNotice } from './worlds.ts';
 
 const RETIRE_ATTEMPTS = 5;
 
@@ -141,10 +141,13 @@ export async function reviewRemoval(
     const message = `${owner.kind} ${owner.metadata.name} does not show that this pod must go.`;
     return { response: { allowed: false, message }, pod };
   }
-  const isWorldByOwner = own !== undefined && isByOwner && !stored && !stop.isForced && hasWorld(pod);
-  const deployment = isWorldByOwner ? await readDeployment(client, owner, signal) : undefined;
-  const isUpdate = isWorldByOwner && findOwnerWish(pod, owner, deployment) === 'Update';
-  const hold = isUpdate && (findUpdateHold(own, pod) ?? findBackupHold(pod, own.spec.backupOnStop)?.message);
+  const mayBeUpdate = own !== undefined && isByOwner && !stored && !stop.isForced;
+  const deployment = mayBeUpdate ? await readDeployment(client, owner, signal) : undefined;
+  const pull = mayBeUpdate ? await readPullHold(ports, own, { pod, owner, deployment, node }, signal) : undefined;
+  const isUpdate = mayBeUpdate && hasWorld(pod) && findOwnerWish(pod, owner, deployment) === 'Update';
+  const hold = pull?.isFailed
+    ? pull.message
+    : isUpdate && (findUpdateHold(own, pod) ?? findBackupHold(pod, own.spec.backupOnStop)?.message);
   if (hold) return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
@@ -158,7 +161,7 @@ export async function reviewRemoval(
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const judgeServer = async () =>
     (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, drained }, review)) ??
-    (await judgeStop(ports, stop, { ...review, onPermit }, attempt < RETIRE_ATTEMPTS));
+    (await judgeStop(ports, stop, { ...review, onPermit, pullWait: pull?.message }, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
   const saves =

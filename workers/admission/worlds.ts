@@ -1,16 +1,18 @@
 /** The parts of a review that are about the server's next pod, and about the worlds that a drain leaves behind. */
-import { readDeployment } from '../../activities/guards/read.ts';
+import { readDeployment, readWantedPull } from '../../activities/guards/read.ts';
 import { readStaying } from '../../activities/pods/local-worlds.ts';
 import { describeForce } from '../../core/admission/pod-removal.ts';
 import { findNeighborWait, findVolumeWait, isOrderedSet, mustComeBack } from '../../core/admission/start-wait.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Stop } from '../../core/game-stop/types.ts';
 import { findOwnerWish, type NativeOwner } from '../../core/guards/owner.ts';
+import { findPullHold, type PullHold, type PullingServer } from '../../core/guards/pulls.ts';
 import { hasWorld, worldsOf } from '../../core/pods/worlds.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { SHARED_VOLUME_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { persistentVolumeClaims, pods } from '../../kubernetes/resource-types.ts';
 import type { PodRemovalPorts, Review } from './judge-stop.ts';
@@ -47,6 +49,19 @@ export async function judgeNextStart(
   const message = `Pod ${name} would not come back. ${wait.message} To stop it anyway, even with players: ${describeForce(pod, requester)}`;
   // `kubectl drain --dry-run=server` would retry a refusal forever.
   return isDryRun ? { allowed: true, warning: message } : { allowed: false, message };
+}
+
+/** @throws ApiError */
+export async function readPullHold(
+  { client, clocks }: PodRemovalPorts,
+  guard: PlayerGuard,
+  server: PullingServer,
+  signal: AbortSignal,
+): Promise<PullHold | undefined> {
+  const findClaim = (name: string) =>
+    findObject(client, persistentVolumeClaims, { ...guard.metadata, name }, { signal });
+  const pull = await readWantedPull({ client, findClaim, signal }, server, clocks.earliestMs());
+  return findPullHold(guard, server.pod, pull);
 }
 
 /** Undefined if all worlds of the pod can leave the node. A failed read must not block a drain, nor pass for that. */

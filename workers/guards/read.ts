@@ -1,8 +1,9 @@
 /** Reads the pods that a selector matches, and their owners. A guard at rest needs no request for that. */
 
-import { readDeployment, readNativeOwner } from '../../activities/guards/read.ts';
+import { readDeployment, readNativeOwner, readWantedPull } from '../../activities/guards/read.ts';
 import { isDeletedWithPods } from '../../core/admission/requests.ts';
 import type { GuardedPod } from '../../core/guards/pods.ts';
+import { findPullHold } from '../../core/guards/pulls.ts';
 import { followSaves } from '../../core/guards/saves.ts';
 import { dependsOn, guardNameOf, nativeOwnerOf, selects } from '../../core/guards/select.ts';
 import type { GuardSurroundings } from '../../core/guards/status.ts';
@@ -114,6 +115,17 @@ export async function readOwners(
     return servers.map((server) => ({ ...server, ...owners }));
   });
   return (await Promise.all(groups)).flat().sort((a, b) => a.pod.metadata.name.localeCompare(b.pod.metadata.name));
+}
+
+export async function readPull(
+  { client, stores, nowMs }: GuardPorts,
+  guard: PlayerGuard,
+  server: GuardedPod,
+  signal: AbortSignal,
+): Promise<GuardedPod> {
+  const findClaim = (name: string) => stores.persistentVolumeClaims.get({ ...guard.metadata, name });
+  const pull = await readWantedPull({ client, findClaim, signal }, server, nowMs());
+  return { ...server, pull, hold: findPullHold(guard, server.pod, pull) };
 }
 
 function findOwners({ replicaSets, statefulSets, deployments }: NamespaceStores, pod: Pod): Owners | undefined {

@@ -27,7 +27,7 @@ import { settleEach } from '../settle.ts';
 import { findStartWait, readBackupFailure, readDrainedWorlds } from '../workload/world-conditions.ts';
 import { syncDependencies } from './dependencies.ts';
 import { type GuardPorts, lingersMs, patchPod, withdraw } from './ports.ts';
-import { listPodNames, listReplicas, listSelected, readOwners, readSaves, readWhole } from './read.ts';
+import { listPodNames, listReplicas, listSelected, readOwners, readPull, readSaves, readWhole } from './read.ts';
 import { unguardPods } from './unguard.ts';
 import type { NamespaceStores } from './watches.ts';
 import { syncWorlds } from './worlds.ts';
@@ -68,7 +68,9 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
   const { isEnforced } = ports.checkPaths(guard);
   const read = async (source?: NamespaceStores): Promise<GuardState & { all: GuardedPod[] }> => {
     const all = await readOwners(ports, source, [...new Set([...own, ...locked])], signal);
-    const servers = all.filter(({ pod }) => own.includes(pod));
+    const servers = await Promise.all(
+      all.filter(({ pod }) => own.includes(pod)).map((each) => readPull(ports, guard, each, signal)),
+    );
     const dependencies = await readOwners(ports, source, needed, signal);
     return { guard, all, servers, dependencies, nowMs: ports.nowMs(), isEnforced };
   };
@@ -89,7 +91,7 @@ async function protectPods(ports: GuardPorts, key: Key, signal: AbortSignal): Pr
     return { afterMs: lingersMs(ports, guard) > 0 ? lingersMs(ports, guard) : WAITING_INTERVAL_MS };
   const isWaiting =
     (guard.status?.stopping ?? findCondition(guard.status?.conditions, START_CONDITION)) !== undefined ||
-    state.servers.some(({ pod, runs }) => runs.length > 0 || earlyBackupOf(pod) !== undefined);
+    state.servers.some(({ pod, runs, hold }) => runs.length > 0 || hold || earlyBackupOf(pod) !== undefined);
   return { afterMs: isWaiting ? WAITING_INTERVAL_MS : WAKE_INTERVAL_MS };
 }
 

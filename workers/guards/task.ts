@@ -49,6 +49,8 @@ function namedBy(object: KubernetesObject): Key[] {
   return name === undefined ? [] : [{ namespace: object.metadata.namespace, name }];
 }
 
+const describeHolds = (guard: PlayerGuard): string => JSON.stringify([holdsUpdates(guard), guard.status?.pulls]);
+
 const versionsOf = <T>(change: StoreChange<T>): T[] =>
   change.kind === 'modified' ? [change.object, change.previous] : [change.object];
 
@@ -120,7 +122,7 @@ function watchStores(ports: TaskPorts, watches: NamespaceWatches, queue: Queue):
   return [
     guardStores.guards.onChange((change) => {
       // The owners must try their deletions again.
-      if (change.kind === 'modified' && hasChanged(change, holdsUpdates)) queue.add(keyOf(change.object));
+      if (change.kind === 'modified' && hasChanged(change, describeHolds)) queue.add(keyOf(change.object));
       if (!hasChanged(change, ({ metadata }) => `${metadata.generation} ${metadata.deletionTimestamp}`)) return;
       const { namespace } = change.object.metadata;
       const guards = guardStores.guards.in(namespace).list();

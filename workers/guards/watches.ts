@@ -47,7 +47,7 @@ const withoutPodSpec = <T extends NativeWorkload>(workload: T): T => ({
   spec: { ...workload.spec, template: { metadata: workload.spec.template.metadata, spec: { containers: [] } } },
 });
 
-/** The volumes of one that wants pods tell whether the policy may have refused them. */
+/** The volumes of one that wants pods tell whether the policy may have refused them, and its images what to pull. */
 const trimSet = <T extends NativeWorkload>(set: T): T => (set.spec.replicas > 0 ? withHash(set) : withoutPodSpec(set));
 
 export class NamespaceWatches {
@@ -99,7 +99,7 @@ export class NamespaceWatches {
     const stores = {
       pods: watch(pods, trimPod, onPod),
       replicaSets: watch(replicaSets, trimSet, onWorkload),
-      deployments: watch(deployments, withoutPodSpec, onWorkload),
+      deployments: watch(deployments, trimSet, onWorkload),
       statefulSets: watch(statefulSets, trimSet, onWorkload),
     };
     return { stores, group };

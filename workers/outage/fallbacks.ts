@@ -15,7 +15,7 @@ const listStarts = (outageAfterMs: number): Record<Fallback, Start> => ({
   fleets: Math.min(5_000, outageAfterMs),
   /** Outage mode: the leader replaces the lost pods of all game workloads, and scales them and Deployments out. */
   pods: outageAfterMs,
-  /** The leader measures the HookRuns of evictions and deletions. */
+  /** The leader measures the HookRuns of evictions and deletions, and pulls images for PlayerGuards. */
   drainHooks: outageAfterMs,
 });
 

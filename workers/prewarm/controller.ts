@@ -1,5 +1,6 @@
-/** A workload or an ImageLoader has a prewarm workflow while there is something to pull or to clean up. */
+/** A workload, an ImageLoader or a PlayerGuard has a prewarm workflow while there is something to pull or to clean up. */
 
+import { getGuardJob } from '../../activities/prewarm/guard-job.ts';
 import { isCachedNodeReady, type PrewarmPorts, WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { needsDeletion } from '../../activities/prewarm/pull-pods.ts';
 import type { PrewarmKey } from '../../activities/prewarm/types.ts';
@@ -9,16 +10,17 @@ import { isLoaderFinished } from '../../core/prewarm/image-loader.ts';
 import { isPausedByFailure, summarizePulls } from '../../core/prewarm/progress.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
 import { restoreName } from '../../core/util/workflow-id.ts';
-import { IMAGE_LOADER } from '../../crds/api.ts';
+import { IMAGE_LOADER, PLAYER_GUARD } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { PlayerGuard } from '../../crds/player-guard.ts';
 import { prewarmId, workloadId } from '../../workflows/ids.ts';
 import type { Controller, StartDecision } from '../dispatch/controller.ts';
 import type { ReconcileRequest } from '../dispatch/work-queue.ts';
 import { WorkflowIds } from '../dispatch/workflow-ids.ts';
 
-const PREWARM_IDS = new WorkflowIds([...WORKLOAD_KINDS, IMAGE_LOADER.kind], prewarmId, 'prewarm');
+const PREWARM_IDS = new WorkflowIds([...WORKLOAD_KINDS, IMAGE_LOADER.kind, PLAYER_GUARD.kind], prewarmId, 'prewarm');
 const PAUSED = 'paused';
 /** This frequent scan covers a run that completed on a lagging cache, and pods that a late create left behind. */
 const SCAN_INTERVAL_MS = 15_000;
@@ -26,8 +28,9 @@ const SCAN_INTERVAL_MS = 15_000;
 /** The result of `describeWork` at the last request, for each workflow that should be running. */
 type SentWork = Map<string, string>;
 
-const idOf = ({ kind, metadata: { namespace = '', name } }: GameWorkload | ImageLoader): string =>
-  prewarmId({ kind, namespace, name });
+type Owner = GameWorkload | ImageLoader | PlayerGuard;
+
+const idOf = ({ kind, metadata: { namespace = '', name } }: Owner): string => prewarmId({ kind, namespace, name });
 
 const withFullName = ({ imageLoaders }: PrewarmPorts, key: PrewarmKey): PrewarmKey => ({
   ...key,
@@ -35,10 +38,10 @@ const withFullName = ({ imageLoaders }: PrewarmPorts, key: PrewarmKey): PrewarmK
 });
 
 export function createPrewarmController(ports: PrewarmPorts): Controller<PrewarmKey['kind']> {
-  const { stores, imageLoaders, pullPods } = ports;
+  const { stores, imageLoaders, guards, pullPods } = ports;
   const sent: SentWork = new Map();
   const findWork = (): string[] => {
-    const objects = [...listCachedWorkloads(stores).filter((each) => findTarget(ports, each)), ...imageLoaders.list()];
+    const objects = [...listCachedWorkloads(stores).filter((each) => findTarget(ports, each)), ...imageLoaders.list(), ...guards.list().filter(({ status }) => status?.pulls)];
     const ids = new Set([...objects.map(idOf), ...sent.keys()]);
     const due = [...ids].filter((id) => {
       const work = describeWork(ports, id);
@@ -58,7 +61,7 @@ export function createPrewarmController(ports: PrewarmPorts): Controller<Prewarm
         queue.enqueue(id, 'prewarm', 'object');
         queue.forget(id);
       };
-      const watched = [...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind)), imageLoaders];
+      const watched = [...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind)), imageLoaders, guards];
       return [
         ...watched.map((store) => store.onChange(({ object }) => check(idOf(object)))),
         stores.controllerRevisions.onChange(({ object }) => {
@@ -80,7 +83,7 @@ function describeWork(ports: PrewarmPorts, id: string): string | undefined {
   const key = withFullName(ports, parsed);
   const loader = key.kind === IMAGE_LOADER.kind ? ports.imageLoaders.get(key) : undefined;
   if (loader !== undefined && !isLoaderFinished(loader)) return `${loader.metadata.uid}/${loader.metadata.generation}`;
-  const stored = getWorkloadJob(ports, key);
+  const stored = (key.kind === PLAYER_GUARD.kind ? getGuardJob : getWorkloadJob)(ports, key);
   if (stored !== undefined) {
     const { job, progress } = stored;
     const hasLostNode = progress.failed.some(({ node }) => !isCachedNodeReady(ports, node));

@@ -50,6 +50,16 @@ status:
   waiting: Update
   stopping: [{ pod: world-1, uid: a1, since: "2026-03-03T04:10:00Z", until: "2026-03-03T04:20:00Z", template: x7k2p }]
   lostSave: { reason: SaveFailed, message: It has exited with code 1., template: x7k2p }
+  pulls:
+    - id: x7k2p
+      images: [{ image: "game:2", imagePullPolicy: IfNotPresent }]
+      podSpec: "{}"
+      user: 1000
+      nodes: [node-1, node-2, node-3, node-4]
+      loaded: [node-1]
+      active: [{ node: node-2, attempt: 1, startTime: "2026-03-03T04:10:00Z" }]
+      failed: [{ node: node-3, image: "game:2", message: ErrImagePull, time: "2026-03-03T04:10:00Z" }]
+      refused: { nodes: [node-4], message: OutOfpods }
   servers:
     - pod: world-0
       state: occupied

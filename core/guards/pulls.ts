@@ -1,0 +1,78 @@
+/**
+ * Keeps an update from stopping a guarded server for an image that its node lacks. The leader lists the pulls in the guard's
+ * status, the prewarm workflow adds their progress, and the admission server refuses until that covers the pod's node.
+ */
+import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
+import { isDraining } from '../admission/drains.ts';
+import { isRemovalAllowed } from '../admission/protection.ts';
+import { findStoredRequest } from '../admission/requests.ts';
+import { initContainersOf } from '../pods/containers.ts';
+import { sameImage } from '../pods/images.ts';
+import { mayRunOn, NODE_NAME_FIELD, valuesOfNode } from '../pods/node-pins.ts';
+import { hasRunningContainer, isNodeReady } from '../pods/predicates.ts';
+import { hasImage, imageKeysOf } from '../prewarm/node-images.ts';
+import { findUser, pullFieldsOf } from '../prewarm/pull-pod.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { shortHash } from '../util/hash.ts';
+import { findOwnerWish } from './owner.ts';
+import type { GuardedPod } from './pods.ts';
+
+export type PullingServer = Pick<GuardedPod, 'pod' | 'owner' | 'deployment' | 'node'>;
+export type WantedPull = Pick<GuardPull, 'id' | 'images' | 'podSpec' | 'user'>;
+
+const NODE_KEYS: readonly string[] = [NODE_NAME_FIELD, 'kubernetes.io/hostname'];
+
+const containersOf = (spec: PodSpec): Container[] => [...initContainersOf(spec), ...spec.containers];
+
+/**
+ * What the pod's update needs on the pod's node. Undefined for any other stop, and for one that is forced. Unless `isPinned`,
+ * the replacement runs there only if a world stays there.
+ */
+export function findWantedPull(
+  { pod, owner, deployment, node }: PullingServer,
+  nowMs: number,
+): { pull: WantedPull; isPinned: boolean } | undefined {
+  if (owner === undefined || findOwnerWish(pod, owner, deployment) !== 'Update') return undefined;
+  if (node === undefined || !isNodeReady(node) || isDraining(node) || !hasRunningContainer(pod)) return undefined;
+  if (isRemovalAllowed(pod) || findStoredRequest(pod, owner, node, nowMs) !== undefined) return undefined;
+  const { spec } = (deployment ?? owner).spec.template;
+  const images = containersOf(spec)
+    .map(({ image = '', imagePullPolicy }) => ({ image, imagePullPolicy: imagePullPolicy as string | undefined }))
+    .filter(({ image }) => !containersOf(pod.spec).some((old) => sameImage(old.image ?? '', image)));
+  const values = valuesOfNode(node);
+  if (images.every((image) => hasImage({ imageKeys: imageKeysOf(node) }, image)) || !mayRunOn(spec, values))
+    return undefined;
+  const podSpec = canonicalJson(pullFieldsOf(spec));
+  return {
+    pull: { id: shortHash(canonicalJson([images, podSpec])), images, podSpec, user: findUser([{ spec }, pod]) },
+    isPinned: !mayRunOn(spec, (key) => (NODE_KEYS.includes(key) ? '' : values(key))),
+  };
+}
+
+/** A pull keeps its progress for as long as a server needs it. */
+export function listPulls({ status }: PlayerGuard, servers: readonly GuardedPod[]): GuardPull[] {
+  const wanted = servers.flatMap(({ pod, pull }) => (pull ? { pull, node: pod.spec.nodeName ?? '' } : []));
+  return [...Map.groupBy(wanted, ({ pull }) => pull.id)].map(([id, group]) => ({
+    ...(status?.pulls?.find((each) => each.id === id) ?? group[0]!.pull),
+    nodes: [...new Set(group.map(({ node }) => node))].sort(),
+  }));
+}
+
+export interface PullHold {
+  message: string;
+  /** Not even a deadline stops the server then, because it would not come back. */
+  isFailed?: boolean;
+}
+
+/** A pull that the status does not list yet holds the update too. */
+export function findPullHold({ status }: PlayerGuard, pod: Pod, wanted: WantedPull | undefined): PullHold | undefined {
+  const { nodeName = '' } = pod.spec;
+  const { loaded, refused, failed } = status?.pulls?.find(({ id }) => id === wanted?.id) ?? {};
+  if (wanted === undefined || loaded?.includes(nodeName) || refused?.nodes.includes(nodeName)) return undefined;
+  const images = wanted.images.map(({ image }) => image).join(', ');
+  const wait = `The update of pod ${pod.metadata.name} waits until node ${nodeName} has pulled ${images}.`;
+  const failure = failed?.find(({ node }) => node === nodeName);
+  if (failure === undefined) return { message: wait };
+  return { isFailed: true, message: `${wait} The pull has failed, and is repeated: ${failure.message}.` };
+}

@@ -1,0 +1,50 @@
+/** Translates between the pulls in a PlayerGuard's status and a pull job. core/guards/pulls.ts decides what they are. */
+import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
+import { fnv32 } from '../util/hash.ts';
+import { parseObject } from '../util/plain-json.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
+import { summarizePulls } from './progress.ts';
+import { DEFAULT_SETTINGS } from './settings.ts';
+import type { PullJob, PullProgress } from './types.ts';
+
+/** A guard has no `retry`, and a tag is often pushed after the chart that names it. */
+const REPEAT_AFTER_MS = 120_000;
+
+interface GuardJob {
+  job: PullJob;
+  progress: PullProgress;
+  /** The guard with this progress. */
+  toGuard(next: PullProgress): PlayerGuard;
+}
+
+/** The jobs of a guard run one at a time. Undefined if none has anything to do. */
+export function findGuardJob(guard: PlayerGuard, nowMs: number): GuardJob | undefined {
+  const jobs = (guard.status?.pulls ?? []).map((pull) => toJob(guard, pull, nowMs));
+  const due = jobs.filter(({ job, progress }) => summarizePulls(job, progress).phase === 'Pulling');
+  return due.find(({ progress }) => progress.active.length > 0) ?? due[0];
+}
+
+/** A failure stays in the status until its node has the images, so that a repeated pull lets no server stop. */
+function toJob(guard: PlayerGuard, pull: GuardPull, nowMs: number): GuardJob {
+  const { apiVersion, kind, metadata, status } = guard;
+  const { id, images, podSpec, user, nodes, loaded = [], active = [], failed = [], refused } = pull;
+  const recent = failed.filter(({ time }) => nowMs < parseTimestampMs(time) + REPEAT_AFTER_MS);
+  return {
+    job: {
+      ...{ ...DEFAULT_SETTINGS, images, user, nodes, number: fnv32(id), podSpec: parseObject(podSpec) ?? {} },
+      owner: { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' },
+      onFailure: 'continue',
+      onRefusal: failed.length === 0 ? 'continue' : undefined,
+    },
+    progress: { loaded, active, refused, failed: recent },
+    toGuard(next) {
+      const isOver = (node: string): boolean => next.loaded.includes(node) || next.failed.some((f) => f.node === node);
+      const failures = [
+        ...failed.filter(({ node }) => !isOver(node)),
+        ...next.failed.map((each) => ({ time: formatRfc3339(nowMs), ...each })),
+      ];
+      const pulls = status?.pulls?.map((each) => (each === pull ? { ...pull, ...next, failed: failures } : each));
+      return { ...guard, status: { ...status, pulls } };
+    },
+  };
+}
