@@ -197,7 +197,7 @@ const BUSYBOX_IMAGE = setting(
   'image',
   DEFAULT_BUSYBOX_IMAGE,
   z.string().regex(/^\S+$/, { error: 'must be an image reference' }),
-  'image with a statically linked /bin/busybox, for prewarming and hot patches',
+  'image with a statically linked /bin/busybox, for hot patches',
 );
 const AGONES_SDK_IMAGE = setting(
   '--agones-sdk-image',

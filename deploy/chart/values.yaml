@@ -100,7 +100,7 @@ agonesSdk:
   # Lets fleets set `agonesSdk: true`. The controller may then create ServiceAccounts and RoleBindings. If unset, it is off,
   # and the chart fails if a fleet uses it. Argo CD and `helm template` cannot check that, so there it is on.
   enabled: null
-# An image with a statically linked /bin/busybox, for prewarming and hot patches. If empty, busybox from Docker Hub.
+# An image with a statically linked /bin/busybox, for hot patches. If empty, busybox from Docker Hub.
 busyboxImage: ""
 # Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it.
 deleteProtection: false

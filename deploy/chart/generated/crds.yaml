@@ -16069,7 +16069,7 @@ spec:
                   minimum: -1
                   format: int64
                 conditions:
-                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload."
+                  description: "`Protected`, and `NeedsAttention` while there is something to correct. `Prewarming` while an update waits for an image. `StartBlocked`, `WorldOnDrainedNode` and `BackupFailed` are those of a game workload."
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map
@@ -16249,6 +16249,140 @@ spec:
                       type: string
                       maxLength: 16
                       description: A hash of the template of the pod's workload.
+                pulls:
+                  description: The images that updates wait for.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - id
+                      - images
+                      - podSpec
+                      - nodes
+                    properties:
+                      id:
+                        type: string
+                        maxLength: 16
+                        description: A hash of `images` and `podSpec`.
+                      images:
+                        maxItems: 256
+                        type: array
+                        description: The new images of the template.
+                        items:
+                          type: object
+                          required:
+                            - image
+                          properties:
+                            image:
+                              type: string
+                              maxLength: 1024
+                              description: The image.
+                            imagePullPolicy:
+                              description: That of its container.
+                              type: string
+                              maxLength: 16
+                      podSpec:
+                        type: string
+                        maxLength: 65536
+                        description: The fields of the template that affect a pull, as JSON.
+                      user:
+                        description: The user of the pull pods.
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      nodes:
+                        maxItems: 5000
+                        type: array
+                        description: The nodes that need the images.
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                      loaded:
+                        description: The nodes that have pulled them.
+                        maxItems: 5000
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                      active:
+                        description: The nodes that are pulling.
+                        maxItems: 100
+                        type: array
+                        items:
+                          type: object
+                          required:
+                            - node
+                            - attempt
+                            - startTime
+                          properties:
+                            node:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: Name of the node.
+                            attempt:
+                              type: integer
+                              description: Number of the attempt, from 1.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            startTime:
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                              description: Time at which the attempt starts.
+                      failed:
+                        description: The nodes whose last pull has failed.
+                        maxItems: 5000
+                        type: array
+                        items:
+                          type: object
+                          required:
+                            - node
+                            - message
+                            - time
+                          properties:
+                            node:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: Name of the node.
+                            image:
+                              type: string
+                              maxLength: 1024
+                              description: The image.
+                            message:
+                              type: string
+                              maxLength: 4096
+                              description: The latest error.
+                            time:
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                              description: Time of the failure.
+                      refused:
+                        description: The nodes whose pull pods were refused. Their updates go on.
+                        type: object
+                        required:
+                          - nodes
+                          - message
+                        properties:
+                          nodes:
+                            maxItems: 5000
+                            type: array
+                            description: Their names.
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                          message:
+                            type: string
+                            maxLength: 4096
+                            description: The latest error.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

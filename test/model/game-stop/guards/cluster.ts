@@ -22,6 +22,7 @@ import { type GuardDraw, type GuardFault, isGameFault, toGameDraw } from './draw
 import { Holdfast } from './holdfast.ts';
 import { NativeControllers } from './native.ts';
 import { Promises, type Removal } from './promises.ts';
+import { Pulls } from './pulls.ts';
 import { ROUTER, ROUTER_USER, Router } from './router.ts';
 import { NEIGHBORS } from './webhooks.ts';
 
@@ -41,6 +42,7 @@ export class Cluster {
   readonly native: NativeControllers;
   readonly holdfast: Holdfast;
   readonly promises: Promises;
+  readonly pulls: Pulls = new Pulls(this);
   readonly router?: Router;
   readonly faults = new Set<GuardFault>();
   /** By name, oldest first. */
@@ -212,6 +214,7 @@ export class Cluster {
     world.api.nowMs += STEP_MS;
     // The world's chances are those of two seconds.
     if (this.#steps % 2 === 0) world.tick(0);
+    this.pulls.step();
     await this.holdfast.step();
     await vi.advanceTimersByTimeAsync(STEP_MS);
     if (!world.faults.has('controllerOutage')) this.#budget = planBudget(this.pods);

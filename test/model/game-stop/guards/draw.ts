@@ -49,10 +49,13 @@ const GAME_FAULTS = [
 /** In a `totalOutage`, one process is both the leader and the admission server. `wrongPort` is a typo in the guards. */
 const FAULTS = [...GAME_FAULTS, 'admissionOutage', 'totalOutage', 'hookMissing', 'wrongPort'] as const;
 
+/** How the pull pods of a world on a `hostPath` end. Any other server gets none. */
+export const PULLS = ['quick', 'slow', 'failed', 'refused'] as const;
+
 type Values<Table extends Record<string, readonly unknown[]>> = { [Name in keyof Table]: Table[Name][number] };
 export type GuardFault = (typeof FAULTS)[number];
 export type GuardDraw = Values<typeof FEATURES & typeof GAME_FEATURES> &
-  Pick<Draw, 'volume' | 'sigterm' | 'slowSidecar'> & { faults: GuardFault[] };
+  Pick<Draw, 'volume' | 'sigterm' | 'slowSidecar'> & { faults: GuardFault[]; pull?: (typeof PULLS)[number] };
 
 export const isGameFault = (fault: GuardFault): fault is (typeof GAME_FAULTS)[number] =>
   GAME_FAULTS.some((each) => each === fault);

@@ -140,6 +140,7 @@ export class Promises {
     else if (this.#cluster.guard !== undefined && isUp(pod, 'game')) {
       for (const broken of this.findBroken(removal)) this.#ledger.report(`${by}: ${broken}`, pod);
       this.worlds.checkRemoval(removal);
+      if (this.#cluster.pulls.isBrokenBy(removal)) this.#ledger.report('a server is stopped for a missing image', pod);
     }
   }
 
@@ -157,7 +158,9 @@ export class Promises {
     const isDue = this.#ledger.lasts(`settled ${this.#guardEdits}`, true, LIMITS.leader + (guardName ? 0 : 5));
     this.#isSettled ||= isDue;
     this.#isKnown = guardName !== undefined && (this.#isKnown || this.#isSettled);
-    const doomed = native.listDoomed().filter((pod) => !(this.worlds.isHolding && native.isUpdate(pod)));
+    const doomed = native
+      .listDoomed()
+      .filter((pod) => !(this.worlds.isHolding && native.isUpdate(pod)) && !this.#cluster.pulls.isAwaited(pod));
     this.worlds.checkStep();
     for (const pod of pods) {
       this.#checkLabels(pod);
