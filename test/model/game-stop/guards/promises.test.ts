@@ -54,10 +54,13 @@ test.each(WORLDS.filter((_, index) => IS_FULL || index % 5 === 0))(
   },
 );
 
-test.each(PULLS)('and for a world that stays on its node, with a %s pull', async (pull) => {
-  const fixed = { owner: 'Recreate', replicas: 1, volume: 'hostPath', sigterm: 'slow', pull } as const;
-  for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed, fixed);
-});
+test.each(PULLS.filter((pull) => IS_FULL || pull === 'failed'))(
+  'and for a world that stays on its node, with a %s pull',
+  async (pull) => {
+    const fixed = { owner: 'Recreate', replicas: 1, volume: 'hostPath', sigterm: 'slow', pull } as const;
+    for (const seed of freshSeeds(20, { atLeast: 1 })) await expectPromises(seed, fixed);
+  },
+);
 
 test('the seeds draw each feature and each fault', () => {
   const draws = SEEDS.map((seed) => drawGuard(seed, new Random(seed)));
