@@ -54,7 +54,7 @@ test.each(WORLDS.filter((_, index) => IS_FULL || index % 5 === 0))(
   },
 );
 
-test.each(PULLS.filter((pull) => IS_FULL || pull === 'failed'))(
+test.each(PULLS.filter((pull) => IS_FULL || HAS_CHOSEN_SEEDS || pull === 'failed'))(
   'and for a world that stays on its node, with a %s pull',
   async (pull) => {
     const fixed = { owner: 'Recreate', replicas: 1, volume: 'hostPath', sigterm: 'slow', pull } as const;
