@@ -2,7 +2,8 @@
  * Keeps an update from stopping a guarded server for an image that its node lacks. The leader lists the pulls in the guard's
  * status, the prewarm workflow adds their progress, and the admission server refuses until that covers the pod's node.
  */
-import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { Deployment } from '../../crds/deployment.ts';
+import type { Container, Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
 import { isDraining } from '../admission/drains.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
@@ -15,10 +16,9 @@ import { hasImage, imageKeysOf } from '../prewarm/node-images.ts';
 import { findUser, pullFieldsOf } from '../prewarm/pull-pod.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
-import { findOwnerWish } from './owner.ts';
-import type { GuardedPod } from './pods.ts';
+import { findOwnerWish, type NativeOwner } from './owner.ts';
 
-export type PullingServer = Pick<GuardedPod, 'pod' | 'owner' | 'deployment' | 'node'>;
+export type PullingServer = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: Node };
 export type WantedPull = Pick<GuardPull, 'id' | 'images' | 'podSpec' | 'user'>;
 
 const NODE_KEYS: readonly string[] = [NODE_NAME_FIELD, 'kubernetes.io/hostname'];
@@ -51,7 +51,7 @@ export function findWantedPull(
 }
 
 /** A pull keeps its progress for as long as a server needs it. */
-export function listPulls({ status }: PlayerGuard, servers: readonly GuardedPod[]): GuardPull[] {
+export function listPulls({ status }: PlayerGuard, servers: readonly { pod: Pod; pull?: WantedPull }[]): GuardPull[] {
   const wanted = servers.flatMap(({ pod, pull }) => (pull ? { pull, node: pod.spec.nodeName ?? '' } : []));
   return [...Map.groupBy(wanted, ({ pull }) => pull.id)].map(([id, group]) => ({
     ...(status?.pulls?.find((each) => each.id === id) ?? group[0]!.pull),

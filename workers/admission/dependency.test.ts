@@ -33,7 +33,8 @@ function setUp() {
       dependencies: [{ selector: { matchLabels: { app: ROUTER } } }],
     },
   });
-  const set = put('StatefulSet', 'world', { apiVersion: 'apps/v1', spec: { replicas: 1 } });
+  const template = { spec: { containers: [{ name: 'game' }] } };
+  const set = put('StatefulSet', 'world', { apiVersion: 'apps/v1', spec: { replicas: 1, template } });
   const server = put('Pod', 'world-0', {
     metadata: { labels: { app: 'world' }, ownerReferences: [controllerReferenceTo(set)] },
     spec: { nodeName: 'node-2', containers: [{ name: 'game' }] },

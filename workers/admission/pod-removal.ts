@@ -145,9 +145,7 @@ export async function reviewRemoval(
   const deployment = mayBeUpdate ? await readDeployment(client, owner, signal) : undefined;
   const pull = mayBeUpdate ? await readPullHold(ports, own, { pod, owner, deployment, node }, signal) : undefined;
   const isUpdate = mayBeUpdate && hasWorld(pod) && findOwnerWish(pod, owner, deployment) === 'Update';
-  const hold = pull?.isFailed
-    ? pull.message
-    : isUpdate && (findUpdateHold(own, pod) ?? findBackupHold(pod, own.spec.backupOnStop)?.message);
+  const hold = pull?.isFailed ? pull.message : isUpdate && findWorldHold(own, pod);
   if (hold) return { response: { allowed: false, message: hold }, pod };
 
   const requester = isByOwner || stored ? 'Owner' : isDrain ? 'Drain' : trustsRequests ? 'User' : undefined;
@@ -174,6 +172,9 @@ export async function reviewRemoval(
   if (deadline === undefined) return { response, pod: stop.pod, drained };
   return { response: { ...response, message: `${describeDrainDeadline(deadline)} ${response.message}` }, pod, drained };
 }
+
+const findWorldHold = (guard: PlayerGuard, pod: Pod): string | undefined =>
+  findUpdateHold(guard, pod) ?? findBackupHold(pod, guard.spec.backupOnStop)?.message;
 
 /** Returns false if the guard has changed, perhaps by another update, and the review may start over. */
 async function storeSaves(
