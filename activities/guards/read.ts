@@ -4,6 +4,7 @@ import type { NativeOwner } from '../../core/guards/owner.ts';
 import { findWantedPull, type PullingServer, type WantedPull } from '../../core/guards/pulls.ts';
 import { findGuard, isGuarded, listDependents, nativeOwnerOf } from '../../core/guards/select.ts';
 import { worldsOf } from '../../core/pods/worlds.ts';
+import { isTurnedOff } from '../../core/prewarm/settings.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -84,9 +85,11 @@ export async function hasDeletedOwner(client: Reader, pod: Pod, signal: AbortSig
 /** What the pod's update must pull first, if the replacement will run on the same node. @throws ApiError */
 export async function readWantedPull(
   reader: Parameters<typeof readStaying>[0],
+  guard: PlayerGuard,
   server: PullingServer,
   nowMs: number,
 ): Promise<WantedPull | undefined> {
+  if (isTurnedOff(guard)) return undefined;
   const { pull, isPinned } = findWantedPull(server, nowMs) ?? {};
   if (pull === undefined || isPinned) return pull;
   const staying = await readStaying(reader, worldsOf(server.pod), [server.node!]).catch((error: unknown) => {

@@ -60,7 +60,7 @@ export async function readPullHold(
 ): Promise<PullHold | undefined> {
   const findClaim = (name: string) =>
     findObject(client, persistentVolumeClaims, { ...guard.metadata, name }, { signal });
-  const pull = await readWantedPull({ client, findClaim, signal }, server, clocks.earliestMs());
+  const pull = await readWantedPull({ client, findClaim, signal }, guard, server, clocks.earliestMs());
   return findPullHold(guard, server.pod, pull);
 }
 

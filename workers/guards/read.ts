@@ -124,7 +124,7 @@ export async function readPull(
   signal: AbortSignal,
 ): Promise<GuardedPod> {
   const findClaim = (name: string) => stores.persistentVolumeClaims.get({ ...guard.metadata, name });
-  const pull = await readWantedPull({ client, findClaim, signal }, server, nowMs());
+  const pull = await readWantedPull({ client, findClaim, signal }, guard, server, nowMs());
   return { ...server, pull, hold: findPullHold(guard, server.pod, pull) };
 }
 

@@ -41,7 +41,11 @@ export function createPrewarmController(ports: PrewarmPorts): Controller<Prewarm
   const { stores, imageLoaders, guards, pullPods } = ports;
   const sent: SentWork = new Map();
   const findWork = (): string[] => {
-    const objects = [...listCachedWorkloads(stores).filter((each) => findTarget(ports, each)), ...imageLoaders.list(), ...guards.list().filter(({ status }) => status?.pulls)];
+    const objects = [
+      ...listCachedWorkloads(stores).filter((each) => findTarget(ports, each)),
+      ...imageLoaders.list(),
+      ...guards.list().filter(({ status }) => status?.pulls),
+    ];
     const ids = new Set([...objects.map(idOf), ...sent.keys()]);
     const due = [...ids].filter((id) => {
       const work = describeWork(ports, id);

@@ -21,7 +21,8 @@ describe.each(['Deployment', 'StatefulSet'])('a %s', (kind) => {
     world.game.players = 0;
     await world.running('game:3');
     expect(world.hookCalls()).toBe(2);
-    expect(await world.events()).toEqual(['WaitingForPlayers']);
+    const isOfPull = (reason: string) => ['ImageLoading', 'ImageLoaded'].includes(reason);
+    expect((await world.events()).filter((reason: string) => !isOfPull(reason))).toEqual(['WaitingForPlayers']);
   });
 
   test.concurrent('keeps its pod through a rollback, and through a scale to zero and back', async () => {

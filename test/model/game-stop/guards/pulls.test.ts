@@ -50,6 +50,13 @@ test.each(['drain', 'restart', 'scale-in'])('a failed pull does not hold up a %s
   expect(listVersions(cluster)).not.toContain(0);
 });
 
+test('the annotation that turns pulls off lets a waiting update go on', async () => {
+  const cluster = await startUpdate({ pull: 'failed' }, 0);
+  cluster.world.api.update(cluster.guard!, { metadata: { annotations: { 'holdfast.dev/prewarm': 'false' } } });
+  await run(cluster, 15);
+  expect(listVersions(cluster)).toEqual([1]);
+});
+
 test.each<Partial<GuardDraw>>([{ pull: 'refused' }, { pull: 'failed', volume: 'claim' }])(
   'the update goes on with %j',
   async (features) => {
