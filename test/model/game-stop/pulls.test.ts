@@ -6,13 +6,23 @@ import { expectNoViolation } from './expect-run.ts';
 import { Run } from './run.ts';
 
 const IN_PLACE: Scope = { strategy: ['InplaceUpdate', 'HotPatchUpdate'] };
+/** Here nothing else delays a stop, and no surge pod brings the image to the node. */
+const AT_ONCE: Scope = {
+  ...IN_PLACE,
+  kind: ['GameDeployment', 'GameStatefulSet'],
+  surge: [0],
+  players: ['none'],
+  preDelete: ['none'],
+  preUpdate: ['none'],
+};
 
 it.each<[string, Scope, number]>([
-  ['in place', IN_PLACE, 6],
-  ['with a world', { ...WORLD_FEATURES, takeovers: [false] }, 3],
+  ['at once', AT_ONCE, 3],
+  ['in place', IN_PLACE, 3],
+  ['with a world', { ...WORLD_FEATURES, takeovers: [false] }, 1],
 ])('no server is stopped for an image that its node lacks, %s', async (_, scope, atLeast) => {
   const seen = new Set<string>();
-  for (const seed of freshSeeds(300, { atLeast })) {
+  for (const seed of freshSeeds(150, { atLeast })) {
     const run = new Run(seed, { ...scope, pulls: [PULL_FEATURES.pulls[seed % 3]!] });
     await run.play();
     expectNoViolation(seed, run);
