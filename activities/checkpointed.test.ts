@@ -8,6 +8,7 @@ afterEach(() => void vi.useRealTimers());
 function start() {
   const heartbeats: (PromiseWithResolvers<void> & { details: unknown })[] = [];
   const results: unknown[] = [];
+  const deadlinesMs: number[] = [];
   const activities = new CheckpointedActivities(
     {
       heartbeat: (_, details) => {
@@ -15,7 +16,10 @@ function start() {
         return heartbeats.at(-1)!.promise;
       },
       complete: async (_, result) => void results.push(result),
-      withDeadline: (_, call) => call(),
+      withDeadline: (deadline, call) => {
+        deadlinesMs.push(deadline - Date.now());
+        return call();
+      },
     },
     { info: () => undefined, warn: () => undefined },
   );
@@ -24,7 +28,7 @@ function start() {
     attempt = started;
     return new Promise((resolve) => started.signal.addEventListener('abort', () => resolve('result')));
   });
-  return { activities, attempt, heartbeats, results };
+  return { activities, attempt, heartbeats, results, deadlinesMs };
 }
 
 it('confirms a checkpoint only when Temporal has stored it', async () => {
@@ -43,7 +47,7 @@ it('repeats the latest checkpoint, and never sends two heartbeats at once', asyn
   void attempt.save('wave 1');
   await vi.advanceTimersByTimeAsync(0);
   heartbeats[0]?.resolve();
-  await vi.advanceTimersByTimeAsync(5_000);
+  await vi.advanceTimersByTimeAsync(4_000);
   void attempt.save('wave 2');
   await vi.advanceTimersByTimeAsync(100);
   expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1']);
@@ -52,14 +56,29 @@ it('repeats the latest checkpoint, and never sends two heartbeats at once', asyn
   expect(heartbeats.map(({ details }) => details)).toEqual(['wave 1', 'wave 1', 'wave 2']);
 });
 
-it('sends an amended checkpoint only with the next heartbeat', async () => {
+it('queues no heartbeat behind a slow one, so a checkpoint waits for only that one', async () => {
   const { attempt, heartbeats } = start();
-  attempt.amend('wave 2');
-  await vi.advanceTimersByTimeAsync(100);
-  expect(heartbeats).toEqual([]);
-  attempt.heartbeat();
+  for (let count = 0; count < 3; count++) {
+    attempt.heartbeat();
+    await vi.advanceTimersByTimeAsync(1_900);
+  }
+  const saved = attempt.save('wave 1');
+  heartbeats[0]?.resolve();
   await vi.advanceTimersByTimeAsync(0);
-  expect(heartbeats.map(({ details }) => details)).toEqual(['wave 2']);
+  attempt.heartbeat();
+  heartbeats[1]?.resolve();
+  await saved;
+  await vi.advanceTimersByTimeAsync(3_999);
+  expect(heartbeats.map(({ details }) => details)).toEqual([undefined, 'wave 1']);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(heartbeats).toHaveLength(3);
+});
+
+it('gives a heartbeat the rest of the heartbeat timeout, and the result longer', async () => {
+  const { activities, deadlinesMs } = start();
+  await vi.advanceTimersByTimeAsync(4_000);
+  await activities.stop();
+  expect(deadlinesMs).toEqual([6_000, 7_000]);
 });
 
 it('ends the activity if a heartbeat fails, sends its result and stops heartbeating', async () => {

@@ -21,16 +21,15 @@ export interface CheckpointedAttempt<Checkpoint> {
    * it. @throws the signal's reason.
    */
   save(checkpoint: Checkpoint): Promise<void>;
-  /** Replaces the checkpoint from the next heartbeat on. The stored one must already cover what follows. */
-  amend(checkpoint: Checkpoint): void;
-  /** Sends a heartbeat now, to learn of a cancellation. */
+  /** Sends a heartbeat to learn of a cancellation, unless one is pending. */
   heartbeat(): void;
 }
 
 /** The longest time between two heartbeats, and so the delay of a cancellation from another process while no wave runs. */
-const KEEP_ALIVE_MS = 5_000;
+const KEEP_ALIVE_MS = 4_000;
 /** With `KEEP_ALIVE_MS`, this adds up to the heartbeat timeout of 10 s. */
-const CALL_TIMEOUT_MS = 5_000;
+const HEARTBEAT_DEADLINE_MS = 6_000;
+const COMPLETE_DEADLINE_MS = 7_000;
 
 interface Running {
   runId: string | undefined;
@@ -63,12 +62,14 @@ export class CheckpointedActivities {
     work: (attempt: CheckpointedAttempt<Checkpoint>) => Promise<unknown>,
   ): void {
     const client = this.#client;
-    const call = (send: () => Promise<void>): Promise<void> => client.withDeadline(Date.now() + CALL_TIMEOUT_MS, send);
-    const attempt = new Heartbeats<Checkpoint>((details) => call(() => client.heartbeat(taskToken, details)));
+    const call = (ms: number, send: () => Promise<void>): Promise<void> => client.withDeadline(Date.now() + ms, send);
+    const attempt = new Heartbeats<Checkpoint>((details) =>
+      call(HEARTBEAT_DEADLINE_MS, () => client.heartbeat(taskToken, details)),
+    );
     if (this.#isStopped) attempt.abort();
     const done = work(attempt)
       .finally(() => attempt.close())
-      .then((result) => call(() => client.complete(taskToken, result)))
+      .then((result) => call(COMPLETE_DEADLINE_MS, () => client.complete(taskToken, result)))
       .catch((err: unknown) => this.#log.warn({ err, runId }, 'failed to complete an activity; it will time out'))
       .finally(() => this.#running.delete(entry));
     const entry = { runId, attempt, done };
@@ -95,6 +96,7 @@ class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
   readonly #keepAlive = setTimeout(() => this.heartbeat(), KEEP_ALIVE_MS);
   #checkpoint: Checkpoint | undefined;
   #last: Promise<void> = Promise.resolve();
+  #pending = 0;
   #isClosed = false;
   readonly signal = this.#aborted.signal;
 
@@ -109,12 +111,8 @@ class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
     this.signal.throwIfAborted();
   }
 
-  amend(checkpoint: Checkpoint): void {
-    this.#checkpoint = checkpoint;
-  }
-
   heartbeat(): void {
-    void this.#heartbeat();
+    if (this.#pending === 0) void this.#heartbeat();
   }
 
   abort(): void {
@@ -131,9 +129,11 @@ class Heartbeats<Checkpoint> implements CheckpointedAttempt<Checkpoint> {
    * while in-flight writes finish.
    */
   #heartbeat(): Promise<void> {
+    this.#pending += 1;
     this.#last = this.#last.then(async () => {
       if (this.#isClosed) return;
       await this.#send(this.#checkpoint).catch(() => this.abort());
+      this.#pending -= 1;
       if (!this.#isClosed) this.#keepAlive.refresh();
     });
     return this.#last;

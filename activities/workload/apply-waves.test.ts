@@ -12,7 +12,7 @@ import { INITIAL_WINDOW, TURN_TIMEOUT_MS } from '../fairness/edit-turns.ts';
 import { applyWaves, TIME_SLICE_MS } from './apply-waves.ts';
 import { DecisionTimer } from './decision-timer.ts';
 import { hashTriggerAnnotations } from './observation.ts';
-import { observeLocal, observeOnce } from './observe.ts';
+import { observeLocal } from './observe.ts';
 import type { ApplyWavesRequest, WavesCheckpoint } from './types.ts';
 
 useTestClock('skipping');
@@ -120,37 +120,14 @@ describe('applyWaves', () => {
     }
   });
 
-  it('stores the creates that replace pods with the deletes of those', async () => {
+  it.each([
+    ['creates', 2, 2],
+    ['deletes', 3, 4],
+  ])('sends none of the %s whose checkpoint shows that the activity is canceled', async (_, wave, writes) => {
     const rollout = new Rollout();
-    await rollout.run();
-    expect(rollout.checkpoints.map(({ writesBefore }) => writesBefore)).toEqual([0, 4]);
-  });
-
-  it('stores those creates again if they come late, because the activity may have ended', async () => {
-    const rollout = new Rollout();
-    rollout.onSave = () => (rollout.nowMs += 3_000);
-    await rollout.run();
-    expect(rollout.checkpoints.map(({ writesBefore }) => writesBefore)).toEqual([0, 2, 4, 6]);
-  });
-
-  it.each([0, 1, 2])('uses the first reserved names after a crash that left %i pods deleted', async (deleted) => {
-    const done = new Rollout();
-    await done.run();
-    const { unresolved, issued } = done.checkpoints[0]!.checkpoint.state;
-    const rollout = new Rollout();
-    for (const write of done.podWrites.slice(0, deleted)) rollout.cluster.remove('pods', write.split(' ')[2]!);
-    const { context } = rollout.observeRequest();
-    const request = rollout.observeRequest({ context: { ...context, unresolved, issued }, toldReached: false });
-    const { moves } = await observeOnce(rollout.ports, request, rollout.canceled.signal);
-    const creates = moves.filter(({ act }) => act === 'create').map(({ pod }) => `create pods ${pod}`);
-    expect(creates.sort()).toEqual(done.podWrites.slice(2, 2 + deleted).sort());
-  });
-
-  it('sends nothing of a wave whose checkpoint shows that the activity is canceled', async () => {
-    const rollout = new Rollout();
-    rollout.onSave = (count) => count === 2 && rollout.canceled.abort();
+    rollout.onSave = (count) => count === wave && rollout.canceled.abort();
     const result = await rollout.run();
-    expect(rollout.podWrites).toHaveLength(4);
+    expect(rollout.podWrites).toHaveLength(writes);
     expect(result).toMatchObject({ state: { unresolved: [], issued: [] } });
     expect([result.observation, result.error]).toEqual([undefined, undefined]);
   });

@@ -5,9 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { PodChange } from '../../core/rollout/pod-changes.ts';
-import { reserveNames, useReservedNames } from '../../core/workload/plan/game-deployment/reserved-names.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
-import type { IssuedPod, Plan } from '../../core/workload/plan/types.ts';
+import type { Move, Plan } from '../../core/workload/plan/types.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import { addPodChanges } from '../../core/workload/pod-changes.ts';
 import { progressScore } from '../../core/workload/progress.ts';
@@ -59,8 +58,6 @@ const MOVES_PER_SLICE = 1_000;
 const EVENT_INTERVAL_MS = 15_000;
 /** Claims never end, so the growing intervals of a rollout would leave a fleet's numbers a minute old. */
 const FLEET_STATUS_INTERVAL_MS = 5_000;
-/** Creates under reserved names count as part of the wave that reserved them, and must be sent before its plan is stale. */
-const RESERVATION_MS = 2_500;
 
 /** Never throws, because the workflow needs the outcome of every write. */
 export const applyWaves = (
@@ -84,8 +81,6 @@ class WaveLoop {
   #pods: PodChange[] = [];
   #eventsAtMs: number;
   #moveCount = 0;
-  /** The names that the last wave's checkpoint has stored for the next one, and when that wave was observed. */
-  #reserved: { names: IssuedPod[]; asOfMs: number } | undefined;
   #shown: ObserveRequest['shown'];
   #reported: ApplyWavesResult['reported'];
   #hasUnreportedWave = false;
@@ -179,16 +174,16 @@ class WaveLoop {
     return isStuck || this.#moveCount >= MOVES_PER_SLICE || this.#ports.nowMs() >= this.#startedAtMs + TIME_SLICE_MS;
   }
 
-  async #applyWave(planned: WorkloadObservation): Promise<void> {
-    const observation = await this.#store(planned);
+  async #applyWave(observation: WorkloadObservation): Promise<void> {
     const { moves } = observation;
+    // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
+    if (moves.some(({ act }) => act !== 'open-gate')) await this.#saveCheckpoint(moves);
     recordIssuedNames(this.#state, moves);
     const results = [await this.#send(observation)];
     recordWave(this.#state, observation, results);
     addMovedPods(this.#moved, moves, results);
     addMovedPods(this.#withoutEvent, moves, results);
     const applied = findAppliedMoves(moves, results);
-    if (applied.length < moves.length) this.#reserved = undefined;
     this.#pacer.recordWave(applied);
     this.#pods = addPodChanges(this.#pods, applied, this.#request.status.view);
     this.#state.events.push(...rejectionEvents(moves, results));
@@ -196,26 +191,10 @@ class WaveLoop {
     this.#hasUnreportedWave = true;
   }
 
-  /** Returns the wave to send, once a checkpoint covers it. */
-  async #store(wave: WorkloadObservation): Promise<WorkloadObservation> {
-    // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
-    if (wave.moves.every(({ act }) => act === 'open-gate')) return wave;
-    const { stores, nowMs, monotonicMs, newSeed } = this.#ports;
-    const { names = [], asOfMs = 0 } = this.#reserved ?? {};
-    this.#reserved = undefined;
-    const moves = nowMs() - asOfMs <= RESERVATION_MS && useReservedNames(wave.moves, names, this.#state.issued);
-    if (moves) {
-      this.#checkpoints.amend(this.#checkpoint(withMovesInFlight(this.#state, moves)));
-      return { ...wave, moves, asOfMs };
-    }
-    const { key, context } = this.#request;
-    const workload = key.kind === 'GameDeployment' ? stores.gameDeployments.get(key) : undefined;
-    const reserved = workload ? reserveNames(workload, { ...wave, allowance: context.allowance, seed: newSeed() }) : [];
-    const startedAt = monotonicMs();
-    await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, wave.moves, reserved)));
-    this.#pacer.recordCheckpoint(monotonicMs() - startedAt);
-    this.#reserved = { names: reserved, asOfMs: wave.asOfMs };
-    return wave;
+  async #saveCheckpoint(moves: Move[]): Promise<void> {
+    const startedAt = this.#ports.monotonicMs();
+    await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
+    this.#pacer.recordCheckpoint(this.#ports.monotonicMs() - startedAt);
   }
 
   /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */

@@ -3,20 +3,9 @@ import { getPreStopSleepMs } from './pre-stop.ts';
 
 const withPreStop = (name: string, preStop: object) => ({ name, lifecycle: { preStop } });
 
-it.each([
-  [['sleep', '5'], 5_000],
-  [['/usr/bin/sleep', '1.5s'], 1_500],
-  [['/bin/sh', '-c', 'sleep 5\n'], 5_000],
-  [['bash', '-c', '/bin/sleep 5'], 5_000],
-  [['sleep', '90'], 30_000],
-  [['sh', '-c', 'kill 1; sleep 5'], 0],
-  [['sh', '-c', 'sleep 5 &'], 0],
-  [['sh', '-c', 'sleep', '5'], 0],
-  [['sh', '-c', 'sleep $WAIT'], 0],
-  [['sleep 5'], 0],
-  [[], 0],
-])('the command %j sleeps for %i ms', (command, ms) => {
-  expect(getPreStopSleepMs({ containers: [withPreStop('game', { exec: { command } })] }, ['game'])).toBe(ms);
+it('does not count a command, which the image may lack', () => {
+  const containers = [withPreStop('game', { exec: { command: ['sleep', '5'] } })];
+  expect(getPreStopSleepMs({ containers }, ['game'])).toBe(0);
 });
 
 it.each([

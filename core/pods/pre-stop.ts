@@ -3,20 +3,12 @@ import type { Container, PodSpec } from '../../crds/kubernetes.ts';
 import { findContainer, terminationGraceSecondsOf } from './containers.ts';
 
 interface Lifecycle {
-  preStop?: { sleep?: { seconds?: number }; exec?: { command?: string[] } };
+  preStop?: { sleep?: { seconds?: number } };
 }
 
-const SHELL = /^(\/usr)?(\/bin\/)?(ba)?sh$/;
-const SLEEP = /^\s*(?:\/usr)?(?:\/bin\/)?sleep +(\d+(?:\.\d+)?)s?\s*$/;
-
-/** Any other command may stop the game before it sleeps. */
-function sleepSecondsOf(container: Container | undefined): number {
-  const { sleep, exec } = (container?.lifecycle as Lifecycle | undefined)?.preStop ?? {};
-  const [program = '', ...args] = exec?.command ?? [];
-  // A shell runs only the first argument after -c.
-  const line = SHELL.test(program) && args[0] === '-c' ? args[1] : args.length === 1 ? `${program} ${args[0]}` : '';
-  return sleep?.seconds ?? Number(SLEEP.exec(line ?? '')?.[1] ?? 0);
-}
+/** The kubelet sleeps itself. An `exec` of `sleep` fails at once in an image without that program, so it does not count. */
+const sleepSecondsOf = (container: Container | undefined): number =>
+  (container?.lifecycle as Lifecycle | undefined)?.preStop?.sleep?.seconds ?? 0;
 
 /** The kubelet stops the containers in any order, and ends a `preStop` handler with the grace period. */
 export const getPreStopSleepMs = (spec: PodSpec, names: readonly string[]): number =>

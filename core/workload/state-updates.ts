@@ -230,15 +230,11 @@ export const unknownOutcome = (moves: Move[]): Outcome & BatchResult & { moved: 
   unresolved: moves.map((move) => toUnresolvedWrite(move, 'unknown')),
 });
 
-/**
- * Returns the state to continue from if the process dies while it sends `moves`, or the creates of `reserved` after them.
- * A plan retires surplus names from the front, so those that are least likely to have been sent come first.
- */
-export function withMovesInFlight(state: WriteState, moves: Move[], reserved: IssuedPod[] = []): WriteState {
-  const copy = { ...state, issued: [...reserved.toReversed(), ...state.issued], fence: { ...state.fence } };
+/** Returns the state to continue from if the process dies while it sends `moves`. */
+export function withMovesInFlight(state: WriteState, moves: Move[]): WriteState {
+  const copy = { ...state, issued: [...state.issued], fence: { ...state.fence } };
   recordIssuedNames(copy, moves);
-  const all = [...moves, ...reserved.map((name): Move => ({ act: 'create', reason: '', ...name }))];
-  recordWaveResults(copy, all, [unknownOutcome(all)]);
+  recordWaveResults(copy, moves, [unknownOutcome(moves)]);
   return copy;
 }
 

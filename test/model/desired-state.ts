@@ -11,10 +11,9 @@ import type { Allowance } from '../../core/rollout/types.ts';
 import { isPercent } from '../../core/util/int-or-percent.ts';
 import { GATE_OMITTED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
-import { reserveNames } from '../../core/workload/plan/game-deployment/reserved-names.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { getActivePartition } from '../../core/workload/plan/limits.ts';
-import type { IssuedPod, Move, Plan, PlanInput } from '../../core/workload/plan/types.ts';
+import type { Move, Plan, PlanInput } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
@@ -170,12 +169,6 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     this.fakeHooks = fakeHooks;
     this.#blocks = new PostUpdateBlocks(this.env.api, fakeHooks);
     return fakeHooks.strategies;
-  }
-
-  reserveNames({ moves, resolved: { partition } }: Plan, seed: string): IssuedPod[] {
-    const workload: GameWorkload = this.workload;
-    const { allowance } = this;
-    return workload.kind === 'GameDeployment' ? reserveNames(workload, { moves, partition, allowance, seed }) : [];
   }
 
   /** Simulates the status write and the cleanup of unused HookRuns. */

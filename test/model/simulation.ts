@@ -4,8 +4,7 @@
  */
 
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
-import { useReservedNames } from '../../core/workload/plan/game-deployment/reserved-names.ts';
-import type { IssuedPod, Move, Plan, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import type { Move, Plan, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { newWorkloadState, type WorkloadState, type WriteState } from '../../core/workload/state.ts';
 import {
@@ -51,8 +50,6 @@ export class Simulation {
   readonly #maxStepMs: number;
   /** Probability per step that the rollout advances. */
   #rolloutChance = 0.12;
-  /** The names that the last wave has reserved, and its checkpoint. */
-  #reserved: { names: IssuedPod[]; checkpoint: WriteState } | undefined;
 
   constructor(seed: number, kind: ModelKind = DEPLOYMENT) {
     this.random = new Random(seed);
@@ -134,7 +131,7 @@ export class Simulation {
     this.#workload.report(plan);
     if (plan.moves.length > 0) {
       const pending = state.unresolved;
-      const checkpoint = this.#store(plan);
+      const checkpoint = withMovesInFlight(state, plan.moves);
       recordIssuedNames(state, plan.moves);
       if (this.random.chance(0.2)) this.#advance(this.random.below(8_000));
       const isStale = this.api.nowMs - asOfMs > PLAN_FRESH_MS;
@@ -151,23 +148,8 @@ export class Simulation {
     state.startFailures = plan.startFailures;
   }
 
-  /** Returns the checkpoint that Temporal has while the wave is sent. A wave under reserved names gets none of its own. */
-  #store(plan: Plan): WriteState {
-    const last = this.#reserved;
-    this.#reserved = undefined;
-    const moves = last && useReservedNames(plan.moves, last.names, this.state.issued);
-    if (last && moves) {
-      plan.moves = moves;
-      return last.checkpoint;
-    }
-    const names = this.#workload.reserveNames(plan, `${this.api.version}/${this.api.nowMs}`);
-    this.#reserved = { names, checkpoint: withMovesInFlight(this.state, plan.moves, names) };
-    return this.#reserved.checkpoint;
-  }
-
   /** `applyWaves` is not retried. After its heartbeat timeout, the workflow continues from the last checkpoint. */
   #recoverFrom(checkpoint: WriteState): void {
-    this.#reserved = undefined;
     this.#advance(1_000);
     this.#advance(HEARTBEAT_TIMEOUT_MS);
     Object.assign(this.state, checkpoint, { needsConsistentRead: true });

@@ -56,8 +56,8 @@ export const PULL_FEATURES = { pulls: ['slow', 'failed', 'refused'] } as const;
 /** Only a scope that has these draws them, because they matter only to a restart in place behind a Service. */
 export const PROXY_FEATURES = {
   platform: ['usual', 'gke'],
-  /** The containers with a `preStop` sleep. The grace period ends one that is `tooLong`. */
-  preStop: ['none', 'game', 'all', 'tooLong'],
+  /** The containers with a `preStop` sleep. The `longest` that the API server accepts is the grace period. */
+  preStop: ['none', 'game', 'all', 'longest'],
 } as const;
 
 const FEATURES = {

@@ -91,7 +91,7 @@ function buildTemplate(
     ...(name === queried ? [{ name: 'query', containerPort: QUERY_PORT }] : []),
   ];
   const probe = draw.probe !== 'none' && { readinessProbe: { tcpSocket: { port: 7000 } } };
-  const lifecycle = { preStop: { exec: { command: ['sleep', draw.preStop === 'tooLong' ? '60' : '4'] } } };
+  const lifecycle = { preStop: { sleep: { seconds: draw.preStop === 'longest' ? 6 : 4 } } };
   const sleeps = (draw.preStop ?? 'none') !== 'none';
   const main = {
     ...probe,

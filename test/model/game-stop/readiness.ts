@@ -59,7 +59,7 @@ interface Write {
 /** How long every container that the write stops goes on serving. A player who joins meanwhile is not counted. */
 function getSleepMs({ preStop = 'none', players }: Draw, { before, after }: Write): number {
   const stopsSidecar = isUp(before, 'side') && !isUp(after, 'side');
-  return players === 'none' ? { none: 0, game: stopsSidecar ? 0 : 4_000, all: 4_000, tooLong: 6_000 }[preStop] : 0;
+  return players === 'none' ? { none: 0, game: stopsSidecar ? 0 : 4_000, all: 4_000, longest: 6_000 }[preStop] : 0;
 }
 
 export function findTrustInReady(world: World, { spec }: GameWorkload, write: Write): string | undefined {
