@@ -11,7 +11,7 @@ import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import { listControlled } from '../ports.ts';
 import { workloadStoreOf } from '../workload/kinds.ts';
 import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
-import { type PrewarmPorts, type StoredJob } from './ports.ts';
+import type { PrewarmPorts, StoredJob } from './ports.ts';
 import type { PrewarmKey } from './types.ts';
 
 const getWorkload = ({ stores }: PrewarmPorts, key: PrewarmKey): GameWorkload | undefined =>
@@ -41,8 +41,9 @@ export function getWorkloadJob(ports: PrewarmPorts, key: PrewarmKey): StoredJob 
     nowMs: ports.nowMs(),
   });
   if (prewarm === undefined || prewarm.problem !== undefined) return undefined;
-  const { job, progress, revision } = prewarm;
-  return { subject: workload, job, progress, save: (next, signal) => saveRecord(ports, revision, next, signal) };
+  const { job, pass, revision } = prewarm;
+  const save: StoredJob['save'] = (next, signal) => saveRecord(ports, revision, pass.toRecord(next), signal);
+  return { subject: workload, job, progress: pass.progress, save };
 }
 
 /** A rollout that starts again after an abort must not find the old failures, or pulls that have timed out since. */

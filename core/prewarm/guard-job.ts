@@ -2,13 +2,10 @@
 import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
 import { fnv32 } from '../util/hash.ts';
 import { parseObject } from '../util/plain-json.ts';
-import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { summarizePulls } from './progress.ts';
+import { mergeFailures, repeatsAtMs } from './repeats.ts';
 import { DEFAULT_SETTINGS } from './settings.ts';
 import type { PullJob, PullProgress } from './types.ts';
-
-/** A guard has no `retry`, and a tag is often pushed after the chart that names it. */
-const REPEAT_AFTER_MS = 120_000;
 
 interface GuardJob {
   job: PullJob;
@@ -28,7 +25,7 @@ export function findGuardJob(guard: PlayerGuard, nowMs: number): GuardJob | unde
 function toJob(guard: PlayerGuard, pull: GuardPull, nowMs: number): GuardJob {
   const { apiVersion, kind, metadata, status } = guard;
   const { id, images, podSpec, user, nodes, loaded = [], active = [], failed = [], refused } = pull;
-  const recent = failed.filter(({ time }) => nowMs < parseTimestampMs(time) + REPEAT_AFTER_MS);
+  const recent = failed.filter((each) => nowMs < repeatsAtMs(each));
   return {
     job: {
       ...{ ...DEFAULT_SETTINGS, images, user, nodes, number: fnv32(id), podSpec: parseObject(podSpec) ?? {} },
@@ -38,11 +35,7 @@ function toJob(guard: PlayerGuard, pull: GuardPull, nowMs: number): GuardJob {
     },
     progress: { loaded, active, refused, failed: recent },
     toGuard(next) {
-      const isOver = (node: string): boolean => next.loaded.includes(node) || next.failed.some((f) => f.node === node);
-      const failures = [
-        ...failed.filter(({ node }) => !isOver(node)),
-        ...next.failed.map((each) => ({ time: formatRfc3339(nowMs), ...each })),
-      ];
+      const failures = mergeFailures(failed, next, nowMs);
       const pulls = status?.pulls?.map((each) => (each === pull ? { ...pull, ...next, failed: failures } : each));
       return { ...guard, status: { ...status, pulls } };
     },

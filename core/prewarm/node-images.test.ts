@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ContainerState, Pod } from '../../crds/kubernetes.ts';
-import { hasImage, imageKeysOf } from './node-images.ts';
+import { hasImage, imageKeysOf, lacksImage } from './node-images.ts';
 import type { PullImage } from './types.ts';
 
 const names = ['docker.io/library/game@sha256:aa', 'docker.io/library/game:2', 'docker.io/library/game:latest'];
@@ -19,6 +19,14 @@ it.each<[PullImage, boolean]>([
   [{ image: 'game:2', directories: ['/maps'] }, false],
 ])('a node that lists game:2 and game:latest has %j: %s', (image, expected) => {
   expect(hasImage({ imageKeys }, image)).toBe(expected);
+});
+
+it.each([
+  [49, true],
+  [50, false],
+])('a list of %i images with two names each is complete: %s', (length, expected) => {
+  const images = Array.from({ length }, (_, index) => ({ names: [`other:${index}`, `other@sha256:${index}`] }));
+  expect(lacksImage({ imageKeys: imageKeysOf({ status: { images } }) }, { image: 'game:1' })).toBe(expected);
 });
 
 it('counts the image of a running container, and not that of the spec', () => {

@@ -9,9 +9,9 @@ import type { PullImage } from './types.ts';
 
 const keyOf = (image: string): string => ` ${shortHash(normalizeImage(image))} `;
 
-/** The images that a node lists, as one string of hashes. The names would take several kilobytes for each cached node. */
+/** The images that a node lists, as one string of hashes with a comma after each image. The names would take several kilobytes for each cached node. */
 export const imageKeysOf = ({ status }: Pick<Node, 'status'>): string | undefined =>
-  status?.imageKeys ?? status?.images?.flatMap(({ names }) => names?.map(keyOf) ?? []).join('');
+  status?.imageKeys ?? status?.images?.map(({ names }) => `${(names ?? []).map(keyOf).join('')},`).join('');
 
 /** What is known about one node. */
 export interface NodeImages {
@@ -33,13 +33,13 @@ export function hasImage({ imageKeys, pods = [] }: NodeImages, wanted: PullImage
   return imageKeys?.includes(keyOf(image)) === true || pods.some((pod) => runsImage(pod, image));
 }
 
-/** The kubelet's default. An image has at least one name, so a list with fewer names is complete. */
+/** The kubelet's default. A shorter list is complete. */
 const MAX_LISTED_IMAGES = 50;
 
 /** Whether the node has evidently removed an image. */
 export function lacksImage(node: NodeImages, { image }: PullImage): boolean {
-  const names = node.imageKeys?.match(/\S+/g)?.length ?? MAX_LISTED_IMAGES;
-  return names < MAX_LISTED_IMAGES && !hasImage(node, { image, imagePullPolicy: 'IfNotPresent' });
+  const count = node.imageKeys?.match(/,/g)?.length ?? MAX_LISTED_IMAGES;
+  return count < MAX_LISTED_IMAGES && !hasImage(node, { image, imagePullPolicy: 'IfNotPresent' });
 }
 
 /** The spec proves nothing, because an update in place changes it before the pull. */

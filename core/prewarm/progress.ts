@@ -39,10 +39,11 @@ export function summarizePulls(job: Scope, progress: PullProgress): PullSummary 
   const { loaded, active, failed } = progress;
   const pending = findPendingNodes(job, progress).length;
   const isPulling = active.length > 0 || (pending > 0 && mayStartNodes(job, progress));
+  const unfinished = new Set([...active, ...failed].map(({ node }) => node)).size;
   const outcome = failed.length > 0 ? 'Failed' : 'Succeeded';
   return {
     phase: isPulling ? 'Pulling' : outcome,
-    desired: loaded.length + active.length + failed.length + (progress.refused?.nodes.length ?? 0) + pending,
+    desired: loaded.length + unfinished + (progress.refused?.nodes.length ?? 0) + pending,
     succeeded: loaded.length,
     failed: failed.length,
   };

@@ -24,6 +24,9 @@ export const isOptedIn = ({ metadata }: KubernetesObject): boolean =>
 export const isTurnedOff = ({ metadata }: KubernetesObject): boolean =>
   metadata.annotations?.[SWITCH_ANNOTATION] === 'false';
 
+export const ignoresFailures = ({ metadata }: KubernetesObject): boolean =>
+  metadata.annotations?.[FAILURE_ANNOTATION] === 'continue';
+
 /** Returns the settings, or a message that names the invalid annotation. */
 export function parsePrewarmSettings(
   { metadata: { annotations = {} } }: KubernetesObject,

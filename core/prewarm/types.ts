@@ -55,11 +55,14 @@ export interface PullRefusal {
   mayPass?: boolean;
 }
 
+/** Only a failure that is repeated has a `time`. */
+export type PullFailure = PullError & { node: string; time?: string };
+
 export interface PullProgress {
   /** Node names. In a workload, a hash stands for a node that has no pod left to update. */
   loaded: string[];
   active: ActivePull[];
-  failed: (PullError & { node: string })[];
+  failed: PullFailure[];
   /** The nodes that can get no pull pod, named as in `loaded`, and the latest reason. */
   refused?: { nodes: string[]; message: string };
 }

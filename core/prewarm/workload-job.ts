@@ -18,8 +18,9 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 import { hasImage, lacksImage } from './node-images.ts';
 import { findUser, pullFieldsOf } from './pull-pod.ts';
 import { readRecord } from './record.ts';
+import { mergeFailures, repeatsAtMs } from './repeats.ts';
 import { type PullRequest, readRequest } from './request.ts';
-import { DEFAULT_SETTINGS, isOptedIn, isTurnedOff, parsePrewarmSettings } from './settings.ts';
+import { DEFAULT_SETTINGS, ignoresFailures, isOptedIn, isTurnedOff, parsePrewarmSettings } from './settings.ts';
 import type { PullImage, PullJob, PullProgress, PullSettings } from './types.ts';
 
 interface WorkloadPrewarmInput {
@@ -37,6 +38,8 @@ export interface WorkloadPrewarm {
   revision: ControllerRevision;
   job: PullJob;
   progress: PullProgress;
+  /** The progress that the next pass starts from, and how to store its result. */
+  pass: { progress: PullProgress; toRecord(next: PullProgress): PullProgress };
   /** Every node pulls before any pod is updated. Otherwise the job has the nodes that the planner has requested. */
   isEveryNodeFirst: boolean;
   /** Whether the pod's update needs an image that its node has yet to pull. */
@@ -64,7 +67,7 @@ export function findPrewarmTarget(workload: GameWorkload, request: PullRequest |
   return isStopped || (request === undefined && !mayPullEverywhere(workload)) ? undefined : status?.updateRevision;
 }
 
-/** Undefined if there is nothing to pull. A return to the stable revision pulls only what is evidently gone. */
+/** Undefined if there is nothing to pull. A pod that goes back to the stable revision waits only for what is evidently gone. */
 export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPrewarm | undefined {
   const { workload, controllerRevisions, target, stable = '', nodeOf } = input;
   const isReturn = target === stable;
@@ -90,16 +93,22 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
   if (images.length === 0 || !(isEveryNodeFirst || pullsByDefault)) return undefined;
   const podsByNode = Map.groupBy(pods, ({ spec }) => spec.nodeName ?? '');
   const isOutdated = (pod: Pod): boolean => Boolean(changes.get(revisionOf(pod))?.length);
+  // A released ordinal can be older than the stable revision, whose images its node then never had.
+  const isNewer = (pod: Pod): boolean => (revisions.get(revisionOf(pod))?.revision ?? 0) > found.revision;
   const needs = new Map<string, boolean>();
   const needsImages = (name: string): boolean =>
     needs.getOrInsertComputed(name, () => {
       const node = { ...nodeOf(name), pods: podsByNode.get(name) ?? [] };
-      const isMissing = (image: PullImage): boolean => (isReturn ? lacksImage(node, image) : !hasImage(node, image));
+      const hadImages = isReturn && node.pods.filter(isOutdated).every(isNewer);
+      const isMissing = (image: PullImage): boolean => (hadImages ? lacksImage(node, image) : !hasImage(node, image));
       return node.ready === true && node.pods.some(isOutdated) && images.some(isMissing);
     });
   // The stable revision still has the record of its own rollout, under another number.
   const revision = isReturn && update ? { ...found, revision: update.revision } : found;
-  const progress = readRecord(revision, [...podsByNode.keys()]);
+  const record = readRecord(revision, [...podsByNode.keys()]);
+  const { progress, pass } = isEveryNodeFirst ? withoutRepeats(record) : withRepeats(record, needsImages, input.nowMs);
+  const failedNodes = progress.failed.map(({ node }) => node);
+  const requested = new Set([...failedNodes, ...(readRequest(update)?.nodes ?? [])]);
   const settings = parsePrewarmSettings(
     workload,
     isEveryNodeFirst ? undefined : getNodeDefaults(progress, input.nowMs),
@@ -107,33 +116,46 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
   const { name, uid = '' } = revision.metadata;
   const job: PullJob = {
     ...(typeof settings === 'string' ? DEFAULT_SETTINGS : settings),
+    // The stable image exists, so a failure says nothing about the other nodes.
+    ...(isReturn && { onFailure: 'continue' }),
     owner: { apiVersion: 'apps/v1', kind: 'ControllerRevision', name, uid },
     number: revision.revision,
     images,
     podSpec: pullFieldsOf(template.spec),
     user: findUser([{ spec: template.spec }, ...pods.slice(0, 10)]),
-    nodes: (isEveryNodeFirst ? [...podsByNode.keys()].sort() : (readRequest(update)?.nodes ?? [])).filter(needsImages),
+    nodes: (isEveryNodeFirst ? [...podsByNode.keys()].sort() : [...requested]).filter(needsImages),
   };
-  const excused = job.onFailure === 'continue' ? progress.failed.map(({ node }) => node) : [];
+  const excused = ignoresFailures(workload) ? failedNodes : [];
   const settled = new Set([...progress.loaded, ...(progress.refused?.nodes ?? []), ...excused]);
   const awaitsPull = (pod: Pod): boolean =>
     isOutdated(pod) && !settled.has(pod.spec.nodeName ?? '') && needsImages(pod.spec.nodeName ?? '');
-  return {
-    revision,
-    job,
-    progress,
-    isEveryNodeFirst,
-    awaitsPull,
-    ...(typeof settings === 'string' && { problem: settings }),
-  };
+  const problem = typeof settings === 'string' ? settings : undefined;
+  return { revision, job, progress, pass, isEveryNodeFirst, awaitsPull, problem };
 }
 
-/** The request limits the pulls. Until the image is known to exist, only a few nodes try it. */
-function getNodeDefaults({ loaded, active }: PullProgress, nowMs: number): PullSettings {
+type Repeats = Pick<WorkloadPrewarm, 'progress' | 'pass'>;
+
+const withoutRepeats = (progress: PullProgress): Repeats => ({
+  progress,
+  pass: { progress, toRecord: (next) => next },
+});
+
+/** A node that has lost its pods keeps its failure until that is due, so that their replacements get the stable revision. */
+function withRepeats(record: PullProgress, needsImages: (node: string) => boolean, nowMs: number): Repeats {
+  const recent = record.failed.filter((each) => nowMs < repeatsAtMs(each));
+  const due = record.failed.filter((each) => !recent.includes(each) && needsImages(each.node));
+  const toRecord = (next: PullProgress): PullProgress => ({ ...next, failed: mergeFailures(due, next, nowMs) });
+  const progress = { ...record, failed: [...due, ...recent] };
+  return { progress, pass: { progress: { ...record, failed: recent }, toRecord } };
+}
+
+/** The request limits the pulls. Until the image is known to exist, only a few nodes try it. No refusal ends a failure. */
+function getNodeDefaults({ loaded, active, failed }: PullProgress, nowMs: number): PullSettings {
   const isFound =
     active.every(({ attempt }) => attempt === 1) &&
     (loaded.length > 0 || active.some(({ startTime }) => parseTimestampMs(startTime) + FOUND_AFTER_MS <= nowMs));
-  return { ...DEFAULT_SETTINGS, onRefusal: 'continue', ...(isFound && { parallelism: MAX_PARALLELISM }) };
+  const onRefusal = failed.length === 0 ? 'continue' : undefined;
+  return { ...DEFAULT_SETTINGS, onRefusal, ...(isFound && { parallelism: MAX_PARALLELISM }) };
 }
 
 const containersOf = ({ spec }: PodTemplateSpec): Container[] => [...initContainersOf(spec), ...spec.containers];

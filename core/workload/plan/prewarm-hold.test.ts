@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { ControllerRevision, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { createdRevisions } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, planInput, pods, templateOf } from '../../../test/support/fixtures/pods.ts';
 import { imageKeysOf } from '../../prewarm/node-images.ts';
-import { NO_PROGRESS } from '../../prewarm/progress.ts';
+import { advancePulls, NO_PROGRESS, type PullResult } from '../../prewarm/progress.ts';
 import { formatRecord, RECORD_ANNOTATION } from '../../prewarm/record.ts';
 import { REQUEST_ANNOTATION } from '../../prewarm/request.ts';
 import {
@@ -210,6 +210,68 @@ describe('by default', () => {
   it('an abort waits only where the stable image is evidently gone', () => {
     const input = spread(2, { ...abort, nodes: { 'node-1': listing('game:r2') } }, 'r2');
     expect(outcomeOf(input)).toMatchObject({ moved: ['node-2'], pulling: ['node-1'] });
+  });
+
+  it('a pod that is older than the stable revision waits unless its node has the image', () => {
+    const input = spread(2, { stableRevision: 'r2', nodes: { 'node-1': listing('game:r2') } });
+    expect(outcomeOf(input)).toMatchObject({ moved: ['node-1'], pulling: ['node-2'] });
+  });
+
+  /** One pass of the prewarm activity, `seconds` later. Returns the nodes that pull. */
+  function pass(input: PlanInput, seconds: number, result: PullResult): string[] {
+    input.nowMs += seconds * 1000;
+    const nodeOf = (name: string) => input.nodes[name];
+    const [stable, update] = input.controllerRevisions!;
+    const request = planGameDeployment(input).pulls?.request;
+    const annotate = ({ metadata }: ControllerRevision, key: string, value: string): void => {
+      metadata.annotations = { ...metadata.annotations, [key]: value };
+    };
+    if (request) annotate(update!, REQUEST_ANNOTATION, JSON.stringify(request));
+    const names = { target: input.allowance?.revision, stable: 'r1', update: 'r2' };
+    const found = resolveWorkloadPrewarm({ ...input, controllerRevisions: [stable!, update!], ...names, nodeOf })!;
+    const observation = { resultOf: () => result, isNodeReady: () => true, nowMs: input.nowMs };
+    const next = advancePulls(found.job, found.pass.progress, observation);
+    annotate(found.revision, RECORD_ANNOTATION, formatRecord(found.revision, found.pass.toRecord(next)));
+    return next.active.map(({ node }) => node);
+  }
+
+  function failEveryAttempt(input: PlanInput, result: PullResult = { message: 'too many requests' }): void {
+    for (let count = 0; count < 4; count += 1) pass(input, 1, result);
+  }
+
+  it('repeats a failed pull, and until it succeeds stops no server and lets the deadline run', () => {
+    const input = spread(1);
+    const blockers = [{ reason: 'PrewarmFailed', runsClock: true }];
+    failEveryAttempt(input);
+    expect(pass(input, 100, 'pulling')).toEqual([]);
+    expect(pass(input, 20, 'pulling')).toEqual(['node-1']);
+    expect(planGameDeployment(input)).toMatchObject({ moves: [], blockers });
+    expect(assessPrewarm(input).status).toMatchObject({ phase: 'Failed', desired: 1 });
+    failEveryAttempt(input, { refused: 'denied' });
+    expect(planGameDeployment(input)).toMatchObject({ moves: [], blockers });
+    pass(input, 120, 'pulling');
+    pass(input, 1, 'pulled');
+    expect(outcomeOf(input)).toMatchObject({ moved: ['node-1'], reasons: [] });
+  });
+
+  it('forgets the failure of a node without a pod when it is due, and the next node still has to pull', () => {
+    const input = spread(1, { nodes: { 'node-2': { ready: true } } });
+    failEveryAttempt(input);
+    expect(createdRevisions(planGameDeployment({ ...input, pods: [] }))).toEqual(['r1']);
+    input.pods = [aPod('r1').node('node-2').build()];
+    const [dueMs] = assessPrewarm(input).deadlinesMs;
+    expect(outcomeOf({ ...input, nowMs: dueMs! })).toEqual({ moved: [], pulling: ['node-2'], reasons: ['Prewarming'] });
+  });
+
+  it('in an abort, a failure holds only the pods of its node, and needs no command', () => {
+    const input = spread(2, { ...abort, nodes: { 'node-1': listing('game:r2'), 'node-2': { ready: false } } }, 'r2');
+    failEveryAttempt(input);
+    input.nodes = { ...input.nodes, 'node-2': listing('game:r2') };
+    expect(pass(input, 1, 'pulling')).toEqual(['node-2']);
+    pass(input, 1, 'pulled');
+    expect(outcomeOf(input)).toMatchObject({ moved: ['node-2'], reasons: ['notice PrewarmFailed'] });
+    expect(assessPrewarm(input).blockers[0]?.message).not.toContain('retry');
+    expect(pass(input, 120, 'pulling')).toEqual(['node-1']);
   });
 });
 

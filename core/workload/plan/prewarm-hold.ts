@@ -8,8 +8,9 @@ import {
   isPausedByFailure,
   summarizePulls,
 } from '../../prewarm/progress.ts';
+import { repeatsAtMs } from '../../prewarm/repeats.ts';
 import { renewRequest } from '../../prewarm/request.ts';
-import { FAILURE_ANNOTATION } from '../../prewarm/settings.ts';
+import { FAILURE_ANNOTATION, ignoresFailures } from '../../prewarm/settings.ts';
 import type { PullSummary } from '../../prewarm/types.ts';
 import { resolveWorkloadPrewarm, type WorkloadPrewarm } from '../../prewarm/workload-job.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
@@ -48,7 +49,10 @@ export function assessPrewarm(input: PlanInput<GameWorkload>): PrewarmHold {
   if (target !== update && target !== stable) return { ...NO_HOLD, isHolding };
   const isFailed = blockers.some(({ reason, isNotice }) => reason === 'PrewarmFailed' && !isNotice);
   const status: PrewarmStatus = { ...summary, ...(isFailed && { phase: 'Failed' }) };
-  return { isHolding, blockers, status, pulls, deadlinesMs: status.phase === 'Pulling' ? [nowMs + RECHECK_MS] : [] };
+  // A failure can end when it is due, without any event.
+  const dueMs = pulls.progress.failed.filter(({ time }) => time).map(repeatsAtMs);
+  const deadlinesMs = status.phase === 'Pulling' ? [nowMs + RECHECK_MS] : dueMs.filter((ms) => ms > nowMs);
+  return { isHolding, blockers, status, pulls, deadlinesMs };
 }
 
 function buildBlockers(
@@ -58,6 +62,11 @@ function buildBlockers(
 ): Blocker[] {
   const notice = (message: string): Blocker[] => [{ reason: 'PrewarmFailed', message, isNotice: true }];
   if (problem !== undefined) return [{ reason: 'PrewarmFailed', message: problem }];
+  if (!isEveryNodeFirst && summary.failed > 0 && !ignoresFailures(workload)) {
+    const message = `${describePullFailure(progress)}; ${describePulls(summary)}; the pull is repeated every two minutes`;
+    // In a return, a blocker would suggest `retry`, which starts the aborted rollout again.
+    return isPausedByFailure(job, progress) ? [{ reason: 'PrewarmFailed', message, runsClock: true }] : notice(message);
+  }
   if (isPausedByFailure(job, progress)) {
     const retry = boundCommand('retry', workload, { revision }, ...temporalNamespaceFlags(temporalNamespace));
     const message = `${describePullFailure(progress)}; ${describePulls(summary)}; change the template, or fix the cause and run \`${retry}\``;

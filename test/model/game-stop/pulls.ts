@@ -43,7 +43,7 @@ export class Pulls {
     if (pulls) this.#annotate(pulls.owner.name, REQUEST_ANNOTATION, JSON.stringify(pulls.request));
   }
 
-  /** One pass of the prewarm activity. People send `retry` now and then. */
+  /** One pass of the prewarm activity. People send `retry` now and then, but not in a return. */
   step(): void {
     const { api, draw, isOpen } = this.#world;
     if (!draw.pulls) return;
@@ -56,12 +56,13 @@ export class Pulls {
     const input = { workload, controllerRevisions, pods: api.pods, target, stable, update, nowMs: api.nowMs };
     const prewarm = resolveWorkloadPrewarm({ ...input, nodeOf: (name) => (name === 'node-1' ? node : undefined) });
     if (prewarm === undefined || this.#world.faults.has('temporalOutage')) return;
-    const { job, progress, revision } = prewarm;
-    const before = this.#random.chance(isOpen ? 0.1 : 1) ? { ...progress, failed: [] } : progress;
+    const { job, pass, revision } = prewarm;
+    const isRetried = this.#random.chance(isOpen ? 0.1 : 1) && target !== stable;
+    const before = isRetried ? { ...pass.progress, failed: [] } : pass.progress;
     const observation = { resultOf: () => this.#pull(job), isNodeReady: () => node.ready, nowMs: api.nowMs };
     const next = advancePulls(job, before, observation);
     if (next.failed.length > 0) this.#world.seen.add('a pull has failed');
-    this.#annotate(revision.metadata.name, RECORD_ANNOTATION, formatRecord(revision, next));
+    this.#annotate(revision.metadata.name, RECORD_ANNOTATION, formatRecord(revision, pass.toRecord(next)));
   }
 
   /** For the move that begins an update. */
