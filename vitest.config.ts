@@ -6,7 +6,7 @@ import { IS_FULL } from './test/support/tier.ts';
 
 const UNIT_TESTS = [
   '{crds,core,workflows,activities,kubernetes,workers,apps,deploy}/**/*.test.ts',
-  'tools/{devstack,bench,rehearsal}/**/*.test.ts',
+  'tools/{devstack,bench,bundle,rehearsal}/**/*.test.ts',
   'test/{model,replay/pods,runner}/**/*.test.ts',
   'test/support/**/!(*.full).test.ts',
 ];

@@ -4,14 +4,17 @@
  */
 
 import { subscribe } from 'node:diagnostics_channel';
-import { type ClientHttp2Stream, constants } from 'node:http2';
+import type { ClientHttp2Stream } from 'node:http2';
 import type { LookupFunction } from 'node:net';
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
 import type { RestConfig } from './credentials.ts';
 
 /** An HTTP/2 connection that misses a ping is dropped one interval later, so detection takes at most 4 s. */
 const PING_INTERVAL_MS = 2_000;
-const CONNECT_TIMEOUT_MS = 5_000;
+export const CONNECT_TIMEOUT_MS = 5_000;
+export const KEEP_ALIVE_MS = 30_000;
+/** Not from `node:http2`, which a command that only reads need not load. */
+const NGHTTP2_CANCEL = 8;
 const MEBIBYTE = 1024 * 1024;
 
 interface Agents {
@@ -58,7 +61,7 @@ function callOptions(connections: number): Agent.Options {
   return {
     connections,
     allowH2: false,
-    keepAliveTimeout: 30_000,
+    keepAliveTimeout: KEEP_ALIVE_MS,
   };
 }
 
@@ -100,6 +103,6 @@ function cancelAbandonedStreams(): void {
     if (wasRequested) return;
     // The connection can still fail before the stream has closed.
     stream.on('error', () => {});
-    stream.close(constants.NGHTTP2_CANCEL);
+    stream.close(NGHTTP2_CANCEL);
   });
 }

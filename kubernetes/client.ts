@@ -35,6 +35,8 @@ interface KubernetesClientOptions extends KubeconfigSource {
   fieldManager?: string;
   /** Pool size for non-watch requests. Defaults to 24. */
   connections?: number;
+  /** For a command: reads start sooner, and ignore `lookup`. */
+  isShortLived?: boolean;
   /** Client-side rate limit for writes. Unlimited by default. */
   writes?: { qps: number; burst: number };
   onThrottle?: ThrottleListener;

@@ -1,6 +1,7 @@
 /**
  * Imports KubeConfig, the only part of `@kubernetes/client-node` that Holdfast uses. Its module takes two helpers from the
  * index of the generated API clients, which would load all of them: 30 MB that are never used or freed.
+ * That matters in a checkout. The package's bundle leaves them out.
  */
 import { registerHooks } from 'node:module';
 

@@ -1,7 +1,6 @@
 /** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
 
 import type { LookupFunction } from 'node:net';
-import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
 import type { Clocks } from './clocks.ts';
 import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
@@ -11,6 +10,7 @@ import { ApiError, isApiError } from './errors.ts';
 import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 import { type ExecSession, type ExecSessionOptions, openSession } from './exec-session.ts';
 import { importKubeConfigLibrary } from './kubeconfig-library.ts';
+import { PlainReads, type ResponseData } from './plain-reads.ts';
 import { type ResponseLimits, readBody } from './response-limits.ts';
 import { RestartWindow } from './restart-window.ts';
 
@@ -18,6 +18,7 @@ interface TransportOptions extends KubeconfigSource {
   userAgent: string;
   /** Pool size for non-watch requests. */
   connections: number;
+  isShortLived?: boolean;
   lookup?: LookupFunction;
   responseLimits?: ResponseLimits;
   onServerTime?: Clocks['onServerTime'];
@@ -56,6 +57,7 @@ export class Transport {
   readonly #userAgent: string;
   readonly #credentials: Credentials;
   readonly #pools: AgentPools;
+  readonly #plainReads: PlainReads | undefined;
   readonly #responseLimits: ResponseLimits | undefined;
   readonly #onServerTime: TransportOptions['onServerTime'];
   readonly #restart = new RestartWindow();
@@ -64,6 +66,7 @@ export class Transport {
     this.#userAgent = options.userAgent;
     this.#credentials = new Credentials(options);
     this.#pools = new AgentPools(options.connections, options.lookup);
+    this.#plainReads = options.isShortLived ? new PlainReads(options.connections) : undefined;
     this.#responseLimits = options.responseLimits;
     this.#onServerTime = options.onServerTime;
   }
@@ -110,7 +113,7 @@ export class Transport {
       limits.onBytes?.();
       for await (const chunk of response.body) {
         limits.onBytes?.();
-        yield chunk as Buffer;
+        yield chunk;
       }
     } catch (error) {
       throw this.#toApiError(error, request, deadline);
@@ -132,6 +135,7 @@ export class Transport {
 
   async close(): Promise<void> {
     this.#credentials.close();
+    this.#plainReads?.close();
     await this.#pools.close();
   }
 
@@ -164,7 +168,7 @@ export class Transport {
     return error;
   }
 
-  async #roundTrip(request: HttpRequest, pool: Pool, deadline: Deadline): Promise<Dispatcher.ResponseData> {
+  async #roundTrip(request: HttpRequest, pool: Pool, deadline: Deadline): Promise<ResponseData> {
     const config = await this.#loadConfig(deadline);
     const response = await this.#dispatch(config, request, pool, deadline.signal);
     this.#restart.recordResponse();
@@ -175,8 +179,7 @@ export class Transport {
 
   async #dispatch(config: RestConfig, request: HttpRequest, pool: Pool, signal: AbortSignal) {
     const query = request.query?.toString();
-    const sentAtMs = performance.now();
-    const response = await this.#pools.for(config)[pool].request({
+    const options = {
       origin: config.origin,
       path: `${config.basePath}${request.path}${query ? `?${query}` : ''}`,
       method: request.method,
@@ -191,7 +194,12 @@ export class Transport {
       // By default, undici closes the connection after a DELETE that has a body.
       reset: false,
       signal,
-    });
+    };
+    const sentAtMs = performance.now();
+    const response: ResponseData =
+      pool === 'calls' && request.method === 'GET' && this.#plainReads?.canReach(config)
+        ? await this.#plainReads.get(config, options)
+        : await this.#pools.for(config)[pool].request(options);
     this.#onServerTime?.(Date.parse(String(response.headers.date)), performance.now() - sentAtMs);
     return response;
   }
@@ -209,10 +217,10 @@ export class Transport {
   }
 }
 
-const readText = ({ statusCode, body }: Dispatcher.ResponseData, limits?: ResponseLimits): Promise<string> =>
+const readText = ({ statusCode, body }: ResponseData, limits?: ResponseLimits): Promise<string> =>
   limits === undefined ? body.text() : readBody(statusCode, body, limits);
 
-async function readStreamError(response: Dispatcher.ResponseData, limits?: ResponseLimits): Promise<Error> {
+async function readStreamError(response: ResponseData, limits?: ResponseLimits): Promise<Error> {
   const retryAfter = response.headers['retry-after'];
   return errorFromResponse(response.statusCode, await readText(response, limits), retryAfter?.toString());
 }

@@ -19,7 +19,8 @@ export async function withCluster<T>(
   const { kubeconfig: kubeconfigPath, context } = flags;
   // Imported lazily, so that --help and --version do not load the HTTP client.
   const { createKubernetesClient } = await import('../../kubernetes/client.ts');
-  const client = createKubernetesClient({ kubeconfigPath, context, env: process.env, fieldManager: CLI_FIELD_MANAGER });
+  const source = { kubeconfigPath, context, env: process.env };
+  const client = createKubernetesClient({ ...source, fieldManager: CLI_FIELD_MANAGER, isShortLived: true });
   try {
     return await use(client, namespace);
   } finally {

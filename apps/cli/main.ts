@@ -15,12 +15,15 @@ if (Number.parseInt(process.versions.node, 10) < NEEDED_NODE) {
 if (process.env.UV_THREADPOOL_SIZE === undefined) process.env.UV_THREADPOOL_SIZE = '64';
 
 async function main(): Promise<void> {
+  if (!['controller', 'restic-task'].includes(String(process.argv[2])))
+    (await import('./compile-cache.ts')).useCompileCache();
+  // Only the bundle is CommonJS.
+  if (typeof __dirname === 'string') (await import('./stack-traces.ts')).mapStackTraces(__dirname);
   // Not a command for people. A game is down while this starts, so it loads nothing of the CLI.
   if (process.argv[2] === 'restic-task') {
     const { worldTasks } = await import('../restic/worlds/tasks.ts');
     return (await import('../restic/main.ts')).runResticPod(worldTasks);
   }
-  if (process.argv[2] !== 'controller') (await import('./compile-cache.ts')).useCompileCache();
   await (await import('./command.ts')).runCommand(process.argv);
 }
 

@@ -57,7 +57,7 @@ export const optionalTemporalConnector =
 
 /** Returns the error message if Temporal's port accepts no connection. */
 async function probe(flags: TemporalFlags): Promise<string | undefined> {
-  const { readTemporalOptions } = await import('../../workers/temporal/connection.ts');
+  const { readTemporalOptions } = await import('../../workers/temporal/settings.ts');
   const { parseAddress } = await import('../../workers/temporal/diagnose-connection.ts');
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   let socket: Socket | undefined;

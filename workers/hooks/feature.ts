@@ -11,7 +11,7 @@ import { HOOK_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { onEveryReplica, onLeader } from '../tasks.ts';
-import { readTemporalOptions } from '../temporal/connection.ts';
+import { readTemporalOptions } from '../temporal/settings.ts';
 import { createHookRunController } from './controller.ts';
 import { measureDuringOutages } from './outage.ts';
 import { recordPodHistories } from './pod-histories.ts';

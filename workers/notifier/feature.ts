@@ -17,7 +17,7 @@ import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { defineMetric, type Labels, type MetricsMode, selectLabels } from '../metrics/mode.ts';
 import { onLeader } from '../tasks.ts';
-import { readTemporalOptions } from '../temporal/connection.ts';
+import { readTemporalOptions } from '../temporal/settings.ts';
 import { startNotifying } from './leader-task.ts';
 
 /** A receiver that never answers holds a slot for 10 s in each attempt. */

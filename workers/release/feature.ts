@@ -22,7 +22,7 @@ import { exposeAttention, type JudgedObject } from '../metrics/attention.ts';
 import { createCommandHistory } from '../rebuild/signal-task.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { onEveryReplica, onLeader } from '../tasks.ts';
-import { readTemporalOptions } from '../temporal/connection.ts';
+import { readTemporalOptions } from '../temporal/settings.ts';
 import { readVersion } from '../version.ts';
 import { createReleaseController } from './controller.ts';
 import { exposeReleaseMetrics } from './metrics.ts';

@@ -1,6 +1,5 @@
-/** Connects to Temporal. As in the Temporal CLI, flags take precedence over TEMPORAL_* and the configuration file. */
+/** Connects to Temporal. */
 import { Client, Connection, isGrpcServiceError, type TLSConfig } from '@temporalio/client';
-import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
 import type { NativeConnection } from '@temporalio/worker';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { diagnoseConnection, type TemporalEndpoint } from './diagnose-connection.ts';
@@ -8,12 +7,7 @@ import { GRPC, grpcErrorOf } from './errors.ts';
 import { readNamespace, retryInterceptor } from './ping.ts';
 import { isNeverProxied } from './proxy.ts';
 import { ReplaceableChannel } from './replaceable-channel.ts';
-
-export interface TemporalSettings {
-  options: ClientConnectConfig['connectionOptions'] & { address: string };
-  address: string;
-  namespace: string;
-}
+import { readTemporalOptions, type TemporalSettings, type TemporalSource } from './settings.ts';
 
 /** How the controller connects to the Temporal that the chart runs. */
 export interface BuiltInTemporal {
@@ -22,12 +16,8 @@ export interface BuiltInTemporal {
   ensureNamespace(connection: Connection, namespace: string): Promise<void>;
 }
 
-export interface TemporalTarget {
-  temporalAddress?: string;
-  temporalNamespace?: string;
+export interface TemporalTarget extends TemporalSource {
   identity: string;
-  /** Ignore the TEMPORAL_* variables and the configuration file. */
-  ignoresEnvironment?: boolean;
   /** Defaults to 10 s. */
   connectTimeoutMs?: number;
   builtIn?: BuiltInTemporal;
@@ -46,8 +36,6 @@ export interface TemporalConnections {
   close(): Promise<void>;
 }
 
-const DEFAULT_ADDRESS = '127.0.0.1:7233';
-const EMPTY_CONFIG: ClientConnectConfig = { connectionOptions: {} };
 const CONNECT_TIMEOUT_MS = 10_000;
 /**
  * Between two attempts to reconnect, every call fails without trying. gRPC's default lets that pause grow to two minutes,
@@ -64,26 +52,6 @@ const isPermanent = (error: unknown): boolean => PERMANENT_CODES.has(grpcErrorOf
 /** True if Temporal or the network is temporarily unavailable, so a retry may succeed. */
 export const isTransientTemporalError = (error: unknown): boolean =>
   error instanceof UserFacingError ? error.isTransient : grpcErrorOf(error) !== undefined && !isPermanent(error);
-
-/** @throws UserFacingError if the configuration cannot be read. */
-export function readTemporalOptions(
-  target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'ignoresEnvironment' | 'builtIn'>,
-): TemporalSettings {
-  try {
-    const { connectionOptions, namespace } = target.ignoresEnvironment ? EMPTY_CONFIG : loadClientConnectConfig();
-    const address = target.temporalAddress ?? connectionOptions.address ?? DEFAULT_ADDRESS;
-    return {
-      options: { ...connectionOptions, address, ...(target.builtIn && { tls: target.builtIn.getTls() }) },
-      address,
-      namespace: target.temporalNamespace ?? namespace ?? 'default',
-    };
-  } catch (cause) {
-    throw new UserFacingError(`The configuration of Temporal cannot be read: ${formatErrorLine(cause)}`, {
-      cause,
-      exitCode: 2,
-    });
-  }
-}
 
 /** @throws UserFacingError if the server or its database is unreachable, or if the namespace does not exist. */
 export async function connectTemporal(target: TemporalTarget): Promise<TemporalConnections> {

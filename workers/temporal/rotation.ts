@@ -5,14 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from '../../activities/ports.ts';
-import {
-  connectTemporal,
-  connectWorkers,
-  readTemporalOptions,
-  type TemporalConnections,
-  type TemporalSettings,
-  type TemporalTarget,
-} from './connection.ts';
+import { connectTemporal, connectWorkers, type TemporalConnections, type TemporalTarget } from './connection.ts';
+import { readTemporalOptions, type TemporalSettings } from './settings.ts';
 import type { TaskWorkers } from './task-workers.ts';
 
 export interface Rotatable extends TemporalConnections {

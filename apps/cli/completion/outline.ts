@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Argument, Command, Option } from 'commander';
 
 /** Relative to `dist`. */
-export const PREBUILT_OUTLINE = 'apps/cli/completion/outline.json';
+export const PREBUILT_OUTLINE = 'apps/cli/outline.json';
 
 interface Outline {
   name: string;

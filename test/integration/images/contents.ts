@@ -48,9 +48,9 @@ export function findUnlicensed(root: string): string[] {
   ];
 }
 
-/** The folders of the installed packages, and of those that are bundled into the dashboard's page. */
+/** The folders of the installed packages, and of those that are bundled. */
 export function listNpmPackages(root: string): string[] {
-  const parents = ['opt/holdfast/**/node_modules', 'usr/share/doc/holdfast/dashboard'];
+  const parents = ['opt/holdfast/**/node_modules', 'opt/holdfast/dist/licenses'];
   const patterns = parents.flatMap((parent) => [`${parent}/*/package.json`, `${parent}/@*/*/package.json`]);
   return globSync(patterns, { cwd: root }).map((file) => dirname(file));
 }

@@ -12,6 +12,7 @@ import {
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import manifest from '../../../package.json' with { type: 'json' };
 import { type Binaries, buildBinaries } from '../../../tools/devstack/build.ts';
 import { IMAGE_PREREQUISITES } from '../../../tools/devstack/images/build.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
@@ -210,12 +211,13 @@ describeWith(PREREQUISITES, 'a release', () => {
     });
   });
 
+  const PREACT = `opt/holdfast/dist/licenses/preact@${manifest.devDependencies.preact}`;
   test.each([
     ['usr/share/doc/holdfast/copyright', 'holdfast'],
     ['usr/share/doc/node/copyright', 'usr/local/bin/node'],
     ['usr/share/doc/coreutils/copyright', 'usr/bin/env'],
-    ['opt/holdfast/node_modules/zod/LICENSE', 'opt/holdfast/node_modules/zod'],
-    ['usr/share/doc/holdfast/dashboard/preact/LICENSE', 'usr/share/doc/holdfast/dashboard/preact'],
+    ['opt/holdfast/node_modules/long/LICENSE', 'opt/holdfast/node_modules/long'],
+    [`${PREACT}/LICENSE`, PREACT],
   ])('the search for missing licenses notices the loss of %s', async (license, owner) => {
     const { root } = await pull('holdfast', 'amd64');
     const removed = join(stack.dir, 'removed');

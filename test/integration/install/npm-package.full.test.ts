@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlin
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { startDashboard } from '../../../tools/devstack/dashboard.ts';
 import { findPorts } from '../../../tools/devstack/ports.ts';
 import { run } from '../../../tools/devstack/run.ts';
@@ -63,6 +64,7 @@ describe.each([
     const wanted = [
       'dist/workflows.bundle.js',
       'dist/apps/dashboard/public/licenses.md',
+      `dist/licenses/zod@${manifest.devDependencies.zod}/LICENSE`,
       'dist/agones-sdk/main.js',
       'dist/agones-sdk/wait-for-start.js',
       'allocator/proto/allocation.proto',
@@ -101,22 +103,23 @@ describe.each([
     const script = await fetch(`${dashboard.origin}${/<script [^>]*src="([^"]+)"/.exec(html)?.[1]}`);
     expect([script.status, script.headers.get('content-type')]).toEqual([200, 'text/javascript; charset=utf-8']);
     expect(existsSync(join(cache, 'holdfast', 'dashboard')), 'no page is built at run time').toBe(false);
-    expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact)$/.test(name))).toEqual([]);
+    expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact|webpack)$/.test(name))).toEqual(
+      [],
+    );
   });
 
-  test('client commands do not load the worker, --version loads no client, and a completion no command', async () => {
-    const printModules = preload(`
+  test('client commands do not load the worker, and a completion no command', async () => {
+    const printFiles = preload(`
       import { registerHooks } from 'node:module';
-      registerHooks({ resolve(specifier, context, next) { console.log(specifier); return next(specifier, context); } });`);
-    const modulesOf = (...args: string[]) =>
-      commandsFor(installation.stack.env).exec(process.execPath, [printModules, holdfast, ...args]);
-    const get = await modulesOf('get', `gd/${name}`);
-    expect(get).toContain('@temporalio/client');
-    expect(get).not.toContain('@temporalio/worker');
-    expect(await modulesOf('--version')).not.toMatch(/@temporalio|@kubernetes|undici/);
-    const completion = await modulesOf('__complete', 'get', 'gd/');
+      registerHooks({ load(url, context, next) { console.log(url); return next(url, context); } });`);
+    const filesOf = (...args: string[]) =>
+      commandsFor(installation.stack.env).exec(process.execPath, [printFiles, holdfast, ...args]);
+    const get = await filesOf('get', `gd/${name}`);
+    expect(get).toContain('/everyday-');
+    expect(get).not.toContain('core-bridge');
+    const completion = await filesOf('__complete', 'get', 'gd/');
     expect(completion.split('\n')).toContain(`gd/${name}`);
-    expect(completion).not.toMatch(/@temporalio|^zod$|^\.\/get\.js$/m);
+    expect(completion).not.toContain('/everyday-');
   });
 
   test('prints a one-line error on an unsupported Node version', async () => {

@@ -32,6 +32,7 @@ export const HOLDFAST: CachedImage = {
   sources: [
     '{activities,apps,core,crds,deploy,kubernetes,workers,workflows}/**',
     'tools/compile.ts',
+    'tools/bundle/**',
     'tools/devstack/binaries.ts',
     '{package,tsconfig}*.json',
   ],

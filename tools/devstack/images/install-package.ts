@@ -7,7 +7,7 @@ import { withLock } from '../lock.ts';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
 import { type Architecture, GNU_CPU, HOST_ARCHITECTURE, NPM_CPU } from './architecture.ts';
-import { addBundledLibraries, addHoldfastLicense, completeNpmLicenses } from './licenses.ts';
+import { addHoldfastLicense, completeNpmLicenses } from './licenses.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..', '..');
 const PACKAGE_DIR = '/opt/holdfast';
@@ -33,7 +33,6 @@ export async function installPackage(root: string, architecture: Architecture, s
   await installDependencies(target, architecture, signal);
   addHoldfastLicense(root);
   completeNpmLicenses(target);
-  addBundledLibraries(root, join(target, 'dist'));
   symlinkSync(`${PACKAGE_DIR}/dist/apps/cli/main.js`, join(bin, 'holdfast'));
   // Temporal's native library verifies servers against the system's CA bundle, not against the one built into Node.
   writeFileSync(join(certificates, 'ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);

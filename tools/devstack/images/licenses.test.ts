@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { completeNpmLicenses } from './licenses.ts';
 
-/** A project with one installed package, which has no files. */
+/** A project with one installed package, which has only its manifest. */
 function projectWith(license: string): string {
   const project = mkdtempSync(join(tmpdir(), 'holdfast-licenses-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   mkdirSync(join(project, 'node_modules/bare'), { recursive: true });
-  const packages = { 'node_modules/bare': { license } };
+  writeFileSync(join(project, 'node_modules/bare/package.json'), JSON.stringify({ name: 'bare', license }));
+  const packages = { 'node_modules/bare': {} };
   writeFileSync(join(project, 'node_modules/.package-lock.json'), JSON.stringify({ packages }));
   return project;
 }
