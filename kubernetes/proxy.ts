@@ -23,7 +23,8 @@ export class ProxySettings {
     this.#http = parseProxy(read('HTTP_PROXY'));
     this.#https = parseProxy(read('HTTPS_PROXY'));
     const entries = [...NEVER_PROXIED, ...read('NO_PROXY').toLowerCase().split(',')].map((entry) => entry.trim());
-    this.#exceptions = entries.filter((entry) => entry !== '').map(parseException);
+    // The first `isIP` of an IPv6 address takes a twentieth of a short command's time.
+    this.#exceptions = (this.#http ?? this.#https) ? entries.filter((entry) => entry !== '').map(parseException) : [];
   }
 
   /** Returns the URL of the proxy, or undefined for a direct connection. */

@@ -47,7 +47,10 @@ export const needsAttention = ({ tone }: Badge): boolean => tone === 'failed' ||
 
 export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
 
-const { compare } = new Intl.Collator('en', { numeric: true });
+let collator: Intl.Collator | undefined;
+/** Made on first use, because it takes a twentieth of a short command's time. */
+const compare = (a: string, b: string): number =>
+  (collator ??= new Intl.Collator('en', { numeric: true })).compare(a, b);
 
 export const troubleFirst = (a: Row, b: Row): number =>
   urgencyOf(a.status) - urgencyOf(b.status) ||
