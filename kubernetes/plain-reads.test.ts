@@ -20,7 +20,8 @@ async function serve(listener: RequestListener, authority = certificate) {
 test('repeats a 401, and keeps the warnings apart', async () => {
   let requests = 0;
   const get = await serve(({ url }, response) => {
-    response.writeHead(++requests === 1 ? 401 : 200, { warning: ['299 - "a"', '299 - "b"'] }).end(url);
+    response.setHeader('warning', ['299 - "a"', '299 - "b"']);
+    response.writeHead(++requests === 1 ? 401 : 200).end(url);
   });
   expect(await get()).toMatchObject({ status: 200, body: '/base/version', warnings: ['299 - "a"', '299 - "b"'] });
 });
