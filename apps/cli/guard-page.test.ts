@@ -74,6 +74,17 @@ test.each<[string, string, number | undefined, PlayerGuard, Freshness]>([
   expect([status.label, status.tone, players?.count]).toEqual([label, tone, count]);
 });
 
+test.each<[string, string, GuardedServer]>([
+  ['Pulling images', 'waits until node a', EMPTY],
+  ['Pulling images', 'waits until node a', { ...WAITING, waiting: { ...WAITING.waiting!, cause: 'Update' } }],
+  ['Waiting for players', 'A drain waits', WAITING],
+])('row %# during a pull: %s', (label, message, server) => {
+  const guard = aGuard([server]);
+  const wait = 'The update of pod world-0 waits until node a has pulled game:2.';
+  guard.status!.conditions!.push({ type: 'Prewarming', status: 'True', reason: 'WaitsForImage', message: wait });
+  expect(toGuardRow(guard).status).toMatchObject({ label, message: expect.stringContaining(message) });
+});
+
 test('a verdict does not hide a wait from the overview', () =>
   expect(toGuardRow(aGuard([WAITING], 'ServerSilent')).position).toBe('A drain waits'));
 

@@ -61,8 +61,8 @@ export interface RemovalInput {
   requester?: Requester;
   /** The request is for a dependency of the pod's guard, and the pod itself stays. */
   isDependency?: boolean;
-  /** Why an update must wait for a pull. Until the deadline, it keeps back the stop, and the hook, which may close the game. */
-  pullWait?: string;
+  /** An update's wait for a pull. It keeps back the stop, and the hook, which may close the game. */
+  pull?: { message: string; isFound?: boolean };
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
   /** The API server's time, if it differs from `stop.nowMs`. */
@@ -79,10 +79,13 @@ type RemovalDecision =
 /** Reasons quote no measurement or error, because the requester may not be allowed to read HookRuns. */
 export function decideRemoval(observed: RemovalInput): RemovalDecision {
   const input = hasAbandonedRun(observed) ? { ...observed, removalRun: undefined } : observed;
-  const { stop, workloadRun, removalRun, requester } = input;
+  const { stop, workloadRun, removalRun, requester, pull } = input;
   const { pod, count = stop.workload.spec.players ? 'silent' : 0 } = stop;
   const sinceMs = parseTimestampMs(findWaitStart(input)) || stop.nowMs;
-  const pullWait = hasWaitedTooLong(pod, stop.workload, sinceMs, stop.nowMs) ? undefined : input.pullWait;
+  const isOverdue = hasWaitedTooLong(pod, stop.workload, sinceMs, stop.nowMs);
+  // Nothing starts, or a blocked hook would count as its last attempt.
+  if (isOverdue && pull && !pull.isFound) return refuse(pull.message);
+  const pullWait = isOverdue ? undefined : pull?.message;
   const [runs, problem] = [listRuns(input), findHookProblem(input) ?? pullWait];
   const step = advanceStop(readServer(pod, { isNodeReady: stop.isNodeReady, removalRun }, stop.nowMs), {
     ...stop,

@@ -196,7 +196,7 @@ function planWake({ guard, servers, nowMs }: Siblings, server: GuardedPod): stri
       Math.floor(nowMs / WAKE_INTERVAL_MS),
       started,
       ...overdue,
-      ...servers.flatMap(({ hold }) => hold?.message ?? []),
+      ...servers.flatMap(({ hold }) => (hold ? [hold.message, hold.isFound] : [])),
       ...results,
       ...(earlyBackupOf(server.pod) === DONE ? ['backed-up'] : []),
       ...(guard && holdsUpdates(guard) ? ['held'] : []),

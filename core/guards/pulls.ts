@@ -5,7 +5,6 @@
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Container, Node, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
-import { isDraining } from '../admission/drains.ts';
 import { isRemovalAllowed } from '../admission/protection.ts';
 import { findStoredRequest } from '../admission/requests.ts';
 import { initContainersOf } from '../pods/containers.ts';
@@ -13,6 +12,7 @@ import { sameImage } from '../pods/images.ts';
 import { mayRunOn, NODE_NAME_FIELD, valuesOfNode } from '../pods/node-pins.ts';
 import { hasRunningContainer, isNodeReady } from '../pods/predicates.ts';
 import { hasImage, imageKeysOf } from '../prewarm/node-images.ts';
+import { hasFoundImages } from '../prewarm/progress.ts';
 import { findUser, pullFieldsOf } from '../prewarm/pull-pod.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
@@ -20,6 +20,7 @@ import { findOwnerWish, type NativeOwner } from './owner.ts';
 
 export type PullingServer = { pod: Pod; owner?: NativeOwner; deployment?: Deployment; node?: Node };
 export type WantedPull = Pick<GuardPull, 'id' | 'images' | 'podSpec' | 'user'>;
+type Wanting = { pod: Pod; pull?: WantedPull };
 
 const NODE_KEYS: readonly string[] = [NODE_NAME_FIELD, 'kubernetes.io/hostname'];
 
@@ -34,7 +35,7 @@ export function findWantedPull(
   nowMs: number,
 ): { pull: WantedPull; isPinned: boolean } | undefined {
   if (owner === undefined || findOwnerWish(pod, owner, deployment) !== 'Update') return undefined;
-  if (node === undefined || !isNodeReady(node) || isDraining(node) || !hasRunningContainer(pod)) return undefined;
+  if (node === undefined || !isNodeReady(node) || !hasRunningContainer(pod)) return undefined;
   if (isRemovalAllowed(pod) || findStoredRequest(pod, owner, node, nowMs) !== undefined) return undefined;
   const { spec } = (deployment ?? owner).spec.template;
   const images = containersOf(spec)
@@ -50,29 +51,34 @@ export function findWantedPull(
   };
 }
 
-/** A pull keeps its progress for as long as a server needs it. */
-export function listPulls({ status }: PlayerGuard, servers: readonly { pod: Pod; pull?: WantedPull }[]): GuardPull[] {
+/** A pull keeps its progress while a server needs it. The failure of a node that no longer pulls would never end. */
+export function listPulls({ status }: PlayerGuard, servers: readonly Wanting[]): GuardPull[] {
   const wanted = servers.flatMap(({ pod, pull }) => (pull ? { pull, node: pod.spec.nodeName ?? '' } : []));
-  return [...Map.groupBy(wanted, ({ pull }) => pull.id)].map(([id, group]) => ({
-    ...(status?.pulls?.find((each) => each.id === id) ?? group[0]!.pull),
-    nodes: [...new Set(group.map(({ node }) => node))].sort(),
-  }));
+  return [...Map.groupBy(wanted, ({ pull }) => pull.id)].map(([id, group]) => {
+    const nodes = [...new Set(group.map(({ node }) => node))].sort();
+    const known = status?.pulls?.find((each) => each.id === id);
+    const failed = known?.failed?.filter(({ node }) => nodes.includes(node));
+    return { ...(known ?? group[0]!.pull), nodes, ...(failed && { failed }) };
+  });
 }
 
 export interface PullHold {
   message: string;
-  /** Not even a deadline stops the server then, because it would not come back. */
   isFailed?: boolean;
+  /** The pull is only slow. Otherwise not even a deadline stops the server, because it might not come back. */
+  isFound?: boolean;
 }
 
 /** A pull that the status does not list yet holds the update too. */
-export function findPullHold({ status }: PlayerGuard, pod: Pod, wanted: WantedPull | undefined): PullHold | undefined {
+export function findPullHold({ status }: PlayerGuard, { pod, pull }: Wanting, nowMs: number): PullHold | undefined {
   const { nodeName = '' } = pod.spec;
-  const { loaded, refused, failed } = status?.pulls?.find(({ id }) => id === wanted?.id) ?? {};
-  if (wanted === undefined || loaded?.includes(nodeName) || refused?.nodes.includes(nodeName)) return undefined;
-  const images = wanted.images.map(({ image }) => image).join(', ');
+  const { loaded, active, refused, failed } = status?.pulls?.find(({ id }) => id === pull?.id) ?? {};
+  // A node that gets no pull pod has only the other nodes' results to go by.
+  const failure = failed?.find(({ node }) => node === nodeName || refused?.nodes.includes(nodeName));
+  if (!pull || loaded?.includes(nodeName) || (refused?.nodes.includes(nodeName) && !failure)) return undefined;
+  const images = pull.images.map(({ image }) => image).join(', ');
   const wait = `The update of pod ${pod.metadata.name} waits until node ${nodeName} has pulled ${images}.`;
-  const failure = failed?.find(({ node }) => node === nodeName);
-  if (failure === undefined) return { message: wait };
-  return { isFailed: true, message: `${wait} The pull has failed, and is repeated: ${failure.message}.` };
+  const isFound = active?.some((each) => each.node === nodeName && hasFoundImages(each, nowMs));
+  if (failure === undefined) return { message: wait, isFound };
+  return { isFailed: true, message: `${wait} The pull failed on ${failure.node} and is repeated: ${failure.message}.` };
 }

@@ -3,6 +3,7 @@ import type { GuardPull, PlayerGuard } from '../../crds/player-guard.ts';
 import { fnv32 } from '../util/hash.ts';
 import { parseObject } from '../util/plain-json.ts';
 import { summarizePulls } from './progress.ts';
+import { pullFieldsOf } from './pull-pod.ts';
 import { mergeFailures, repeatsAtMs } from './repeats.ts';
 import { DEFAULT_SETTINGS } from './settings.ts';
 import type { PullJob, PullProgress } from './types.ts';
@@ -24,14 +25,17 @@ export function findGuardJob(guard: PlayerGuard, nowMs: number): GuardJob | unde
 /** A failure stays in the status until its node has the images, so that a repeated pull lets no server stop. */
 function toJob(guard: PlayerGuard, pull: GuardPull, nowMs: number): GuardJob {
   const { apiVersion, kind, metadata, status } = guard;
-  const { id, images, podSpec, user, nodes, loaded = [], active = [], failed = [], refused } = pull;
+  const { id, images, podSpec, user, nodes, loaded = [], active = [], refused } = pull;
+  const failed = (pull.failed ?? []).filter(({ node }) => nodes.includes(node));
   const recent = failed.filter((each) => nowMs < repeatsAtMs(each));
   return {
     job: {
-      ...{ ...DEFAULT_SETTINGS, images, user, nodes, number: fnv32(id), podSpec: parseObject(podSpec) ?? {} },
+      ...{ ...DEFAULT_SETTINGS, images, user, nodes, number: fnv32(id) },
+      podSpec: pullFieldsOf(parseObject(podSpec) ?? {}),
       owner: { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' },
       onFailure: 'continue',
-      onRefusal: failed.length === 0 ? 'continue' : undefined,
+      // A refused node is not tried again, so one that has failed must fail again.
+      onRefusal: active.some(({ node }) => failed.some((f) => f.node === node)) ? undefined : 'continue',
     },
     progress: { loaded, active, refused, failed: recent },
     toGuard(next) {

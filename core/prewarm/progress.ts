@@ -12,6 +12,8 @@ const MAX_FAILED_NODES = 100;
 const MAX_MESSAGE_LENGTH = 500;
 const RETRY_DELAY_MS = 2_000;
 const MAX_RETRY_DELAY_MS = 60_000;
+/** A pull that has not failed by then has found its image. */
+const FOUND_AFTER_MS = 10_000;
 
 /** `postponed`: the pod has to wait for quota, which costs no attempt. */
 export type PullResult = 'pulling' | 'pulled' | 'postponed' | PullRefusal | PullError;
@@ -26,6 +28,9 @@ type Scope = Pick<PullJob, 'nodes' | 'onFailure'>;
 
 export const isPausedByFailure = ({ onFailure }: Pick<PullSettings, 'onFailure'>, { failed }: PullProgress): boolean =>
   failed.some(({ isFatal }) => onFailure === 'pause' || isFatal);
+
+export const hasFoundImages = ({ attempt, startTime }: ActivePull, nowMs: number): boolean =>
+  attempt === 1 && parseTimestampMs(startTime) + FOUND_AFTER_MS <= nowMs;
 
 const mayStartNodes = (job: Scope, progress: PullProgress): boolean =>
   !isPausedByFailure(job, progress) && progress.failed.length < MAX_FAILED_NODES;

@@ -85,7 +85,7 @@ export function findUser(pods: readonly (Pick<Pod, 'spec'> & Partial<Pod>)[]): n
 /** The runtime class is included because it can select another snapshotter. */
 const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
 
-export const pullFieldsOf = (spec: PodSpec): PullJob['podSpec'] =>
+export const pullFieldsOf = (spec: PodSpec | PullJob['podSpec']): PullJob['podSpec'] =>
   Object.fromEntries(Object.entries(spec).filter(([field]) => POD_FIELDS.includes(field)));
 
 export const userOfPullPod = (pod: Pod): number | undefined => assignedUserOf(pod, `${CONTAINER_PREFIX}0`);

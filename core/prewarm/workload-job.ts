@@ -14,8 +14,8 @@ import { templateOf } from '../revisions/revisions.ts';
 import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
 import { hasImage, lacksImage } from './node-images.ts';
+import { hasFoundImages } from './progress.ts';
 import { findUser, pullFieldsOf } from './pull-pod.ts';
 import { readRecord } from './record.ts';
 import { mergeFailures, repeatsAtMs } from './repeats.ts';
@@ -48,8 +48,6 @@ export interface WorkloadPrewarm {
   problem?: string;
 }
 
-/** A pull that has not failed by then has found its image. */
-const FOUND_AFTER_MS = 10_000;
 const MAX_PARALLELISM = 100;
 
 /** It must not throw for an object that an older CRD let through. */
@@ -153,7 +151,7 @@ function withRepeats(record: PullProgress, needsImages: (node: string) => boolea
 function getNodeDefaults({ loaded, active, failed }: PullProgress, nowMs: number): PullSettings {
   const isFound =
     active.every(({ attempt }) => attempt === 1) &&
-    (loaded.length > 0 || active.some(({ startTime }) => parseTimestampMs(startTime) + FOUND_AFTER_MS <= nowMs));
+    (loaded.length > 0 || active.some((pull) => hasFoundImages(pull, nowMs)));
   const onRefusal = failed.length === 0 ? 'continue' : undefined;
   return { ...DEFAULT_SETTINGS, onRefusal, ...(isFound && { parallelism: MAX_PARALLELISM }) };
 }

@@ -55,7 +55,7 @@ export interface PodRemovalPorts
   onDrain?(): void;
 }
 
-export interface Review extends Pick<RemovalInput, 'cause' | 'requester' | 'isDependency' | 'pullWait'> {
+export interface Review extends Pick<RemovalInput, 'cause' | 'requester' | 'isDependency' | 'pull'> {
   isDryRun: boolean;
   isEviction: boolean;
   /** False if a query would wake a game that nobody is known to want gone. */
@@ -160,7 +160,7 @@ async function judgeClaim(
 }
 
 async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Promise<AdmissionResponse> {
-  const { isDryRun, cause, requester, isDependency, pullWait, signal } = review;
+  const { isDryRun, cause, requester, isDependency, pull, signal } = review;
   const { clocks, resultValidMs, temporalNamespace } = ports;
   const { pod, workload } = stop;
   const { namespace = '', name } = pod.metadata;
@@ -175,7 +175,7 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
   };
   const serverNowMs = clocks.serverMs();
   const input = { stop: asked, ...runs, cause, requester, isDependency, resultValidMs, serverNowMs, temporalNamespace };
-  const decision = decideRemoval({ ...input, pullWait });
+  const decision = decideRemoval({ ...input, pull });
   if (decision.action === 'allow') {
     review.onPermit?.(decision.grounds, count);
     // A label that lags would cause the Warning that players were cut off.
@@ -205,8 +205,8 @@ async function judgeGame(ports: PodRemovalPorts, stop: Stop, review: Review): Pr
     requester && (buildRefusalPatch(pod, workload, serverNowMs, requester === 'Drain') as PatchBody | undefined);
   if (refusal !== undefined)
     await ports.client.patch(pods, pod.metadata, { kind: 'merge', body: refusal }, { signal }).catch(ignoreLostRace);
-  const message = decision.reason === pullWait ? pullWait : describeRefusal(asked, requester, decision.reason);
-  return { allowed: false, message };
+  if (decision.reason === pull?.message) return { allowed: false, message: decision.reason };
+  return { allowed: false, message: describeRefusal(asked, requester, decision.reason) };
 }
 
 const RECORD_ATTEMPTS = 5;

@@ -159,7 +159,7 @@ export async function reviewRemoval(
   const asDependency = isNeeded ? await judgeDependency(ports, { pod, guards, dependents }, review) : ALLOWED;
   const judgeServer = async () =>
     (stored === 'deletedOwner' ? undefined : await judgeNextStart(ports, { stop, workload, owner, drained }, review)) ??
-    (await judgeStop(ports, stop, { ...review, onPermit, pullWait: pull?.message }, attempt < RETIRE_ATTEMPTS));
+    (await judgeStop(ports, stop, { ...review, onPermit, pull }, attempt < RETIRE_ATTEMPTS));
   const response = asDependency.allowed && guard === own ? await judgeServer() : asDependency;
   if (response === 'changed') return await reviewRemoval(ports, removal, signal, attempt + 1);
   const saves =

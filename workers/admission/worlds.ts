@@ -61,7 +61,7 @@ export async function readPullHold(
   const findClaim = (name: string) =>
     findObject(client, persistentVolumeClaims, { ...guard.metadata, name }, { signal });
   const pull = await readWantedPull({ client, findClaim, signal }, guard, server, clocks.earliestMs());
-  return findPullHold(guard, server.pod, pull);
+  return findPullHold(guard, { ...server, pull }, clocks.earliestMs());
 }
 
 /** Undefined if all worlds of the pod can leave the node. A failed read must not block a drain, nor pass for that. */

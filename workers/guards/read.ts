@@ -125,7 +125,7 @@ export async function readPull(
 ): Promise<GuardedPod> {
   const findClaim = (name: string) => stores.persistentVolumeClaims.get({ ...guard.metadata, name });
   const pull = await readWantedPull({ client, findClaim, signal }, guard, server, nowMs());
-  return { ...server, pull, hold: findPullHold(guard, server.pod, pull) };
+  return { ...server, pull, hold: findPullHold(guard, { ...server, pull }, nowMs()) };
 }
 
 function findOwners({ replicaSets, statefulSets, deployments }: NamespaceStores, pod: Pod): Owners | undefined {

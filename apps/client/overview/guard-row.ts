@@ -51,6 +51,9 @@ function toStatus(guard: PlayerGuard): Status {
   const verdict = readVerdict(conditions);
   if (verdict !== undefined) return verdict;
   const [first, ...others] = listWaits(guard);
+  const pull = findCondition(conditions, 'Prewarming');
+  if (pull !== undefined && (first === undefined || first.waiting.cause === 'Update'))
+    return { tone: 'progressing', label: 'Pulling images', message: printable(toSummary(pull.message ?? '')) };
   if (first === undefined) {
     const summary = printable(toSummary(message));
     if (protection.reason === NO_SERVER) return { tone: 'progressing', label: 'No server runs', message: summary };

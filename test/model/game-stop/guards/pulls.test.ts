@@ -1,5 +1,5 @@
 /** A guard pulls the new image of a world that stays on its node. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { useTestClock } from '../../../support/test-clock.ts';
 import type { GuardDraw } from './draw.ts';
 import { attentionOf, listVersions, run, setPlayers, start } from './fixture.ts';
@@ -39,6 +39,25 @@ test('a failed pull stops no server at the deadline, and is repeated until the i
   });
   await run(cluster, 120);
   expect([listVersions(cluster), attentionOf(cluster)]).toEqual([[1], undefined]);
+});
+
+test('a cordon does not let a failed pull stop the server', async () => {
+  const cluster = await startUpdate({ pull: 'failed' }, 0);
+  cluster.cordon(true);
+  await run(cluster, 25);
+  expect([listVersions(cluster), attentionOf(cluster)?.reason]).toEqual([[0], 'PrewarmFailed']);
+});
+
+test('the deadline waits for a pull that has not started', async () => {
+  const cluster = await start({ volume: 'hostPath', pull: 'slow', maxWait: true });
+  const step = vi.spyOn(cluster.pulls, 'step').mockReturnValue();
+  setPlayers(cluster, 1);
+  cluster.apply({ version: 1 });
+  await run(cluster, 70);
+  expect(listVersions(cluster)).toEqual([0]);
+  step.mockRestore();
+  await run(cluster, 30);
+  expect(listVersions(cluster)).toEqual([1]);
 });
 
 test.each(['drain', 'restart', 'scale-in'])('a failed pull does not hold up a %s', async (stop) => {

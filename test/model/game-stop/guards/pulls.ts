@@ -40,11 +40,11 @@ export class Pulls {
 
   /** Whether the pod's update would start on this node without its images, although a pull pod could get them. */
   isAwaited(pod: Pod): boolean {
-    const { world, draw, native, isCordoned, promises, guard } = this.#cluster;
+    const { world, draw, native, promises, guard } = this.#cluster;
     const containers = (world.api.objects.get('world') as Deployment | undefined)?.spec.template.spec.containers ?? [];
     const isLacking = draw.pull !== 'refused' && containers.some(({ image }) => !this.#images.has(image));
     const isTurnedOff = guard?.metadata.annotations?.['holdfast.dev/prewarm'] === 'false';
-    const isFree = isTurnedOff || isCordoned || isAnnotated(pod) || promises.isRequested(pod);
+    const isFree = isTurnedOff || isAnnotated(pod) || promises.isRequested(pod);
     return draw.volume === 'hostPath' && native.isUpdate(pod) && isLacking && !isFree;
   }
 
