@@ -15,10 +15,10 @@ jobs:
       fail-fast: false
       matrix:
         # test/runner/shards.test.ts checks that each fits the time limit.
-        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11]
     uses: ./.github/workflows/test.yml
     with:
-      arguments: --full --shard=${{ matrix.shard }}/10
+      arguments: --full --shard=${{ matrix.shard }}/11
 
   every-kill-point:
     uses: ./.github/workflows/test.yml
