@@ -82,8 +82,15 @@ export function findUser(pods: readonly (Pick<Pod, 'spec'> & Partial<Pod>)[]): n
   return undefined;
 }
 
-/** The runtime class is included because it can select another snapshotter. */
-const POD_FIELDS = ['imagePullSecrets', 'serviceAccountName', 'serviceAccount', 'tolerations', 'runtimeClassName'];
+/** A runtime class can select another snapshotter. A node whose games use its network may have no pod IP to give. */
+const POD_FIELDS = [
+  'imagePullSecrets',
+  'serviceAccountName',
+  'serviceAccount',
+  'tolerations',
+  'runtimeClassName',
+  'hostNetwork',
+];
 
 export const pullFieldsOf = (spec: PodSpec | PullJob['podSpec']): PullJob['podSpec'] =>
   Object.fromEntries(Object.entries(spec).filter(([field]) => POD_FIELDS.includes(field)));

@@ -7,13 +7,14 @@ import { initContainersOf } from '../pods/containers.ts';
 import { isHeldPod } from '../pods/held-ordinals.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { sameImage } from '../pods/images.ts';
-import { isActive, revisionOf } from '../pods/predicates.ts';
+import { hasRunningContainer, isActive, revisionOf } from '../pods/predicates.ts';
 import { listWorldsFor } from '../pods/worlds.ts';
 import { isAborted } from '../reasons.ts';
 import { templateOf } from '../revisions/revisions.ts';
 import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
+import { fieldsOf, itemsOf } from '../util/plain-json.ts';
 import { hasImage, lacksImage } from './node-images.ts';
 import { hasFoundImages } from './progress.ts';
 import { findUser, pullFieldsOf } from './pull-pod.ts';
@@ -85,12 +86,16 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
       return [name, findContainersToPull(from ? templateOf(from) : null, template)];
     }),
   );
-  const images = toPullImages([...new Set([...changes.values()].flat())], template, !isReturn);
+  const isOutdated = (pod: Pod): boolean => Boolean(changes.get(revisionOf(pod))?.length);
+  // In place, the kubelet pulls with what admission and the defaults have given the pod.
+  const running = updatesInPlace(workload)
+    ? pods.find((pod) => isOutdated(pod) && hasRunningContainer(pod))
+    : undefined;
+  const images = toPullImages([...new Set([...changes.values()].flat())], template, !isReturn, running);
   const isEveryNodeFirst =
     !isReturn && workload.spec.replicas !== 0 && (isOptedIn(workload) || images.some(({ directories }) => directories));
   if (images.length === 0 || !(isEveryNodeFirst || pullsByDefault)) return undefined;
   const podsByNode = Map.groupBy(pods, ({ spec }) => spec.nodeName ?? '');
-  const isOutdated = (pod: Pod): boolean => Boolean(changes.get(revisionOf(pod))?.length);
   // A released ordinal can be older than the stable revision, whose images its node then never had.
   const isNewer = (pod: Pod): boolean => (revisions.get(revisionOf(pod))?.revision ?? 0) > found.revision;
   const needs = new Map<string, boolean>();
@@ -112,6 +117,8 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
     isEveryNodeFirst ? undefined : getNodeDefaults(progress, input.nowMs),
   );
   const { name, uid = '' } = revision.metadata;
+  const secrets = [template, running].flatMap((each) => itemsOf(each?.spec.imagePullSecrets));
+  const imagePullSecrets = [...new Map(secrets.map((each) => [fieldsOf(each).name, each])).values()];
   const job: PullJob = {
     ...(typeof settings === 'string' ? DEFAULT_SETTINGS : settings),
     // The stable image exists, so a failure says nothing about the other nodes.
@@ -119,7 +126,7 @@ export function resolveWorkloadPrewarm(input: WorkloadPrewarmInput): WorkloadPre
     owner: { apiVersion: 'apps/v1', kind: 'ControllerRevision', name, uid },
     number: revision.revision,
     images,
-    podSpec: pullFieldsOf(template.spec),
+    podSpec: { ...pullFieldsOf(template.spec), ...(secrets.length > 0 && { imagePullSecrets }) },
     user: findUser([{ spec: template.spec }, ...pods.slice(0, 10)]),
     nodes: (isEveryNodeFirst ? [...podsByNode.keys()].sort() : [...requested]).filter(needsImages),
   };
@@ -156,7 +163,9 @@ function getNodeDefaults({ loaded, active, failed }: PullProgress, nowMs: number
   return { ...DEFAULT_SETTINGS, onRefusal, ...(isFound && { parallelism: MAX_PARALLELISM }) };
 }
 
-const containersOf = ({ spec }: PodTemplateSpec): Container[] => [...initContainersOf(spec), ...spec.containers];
+/** An invalid template can have an image of any type. */
+const containersOf = ({ spec }: Pick<Pod, 'spec'>): Container[] =>
+  [...initContainersOf(spec), ...spec.containers].filter(({ image }) => typeof image === 'string');
 
 /** If the pod's revision is gone, `from` is null and every image counts as new. */
 function findContainersToPull(from: PodTemplateSpec | null, to: PodTemplateSpec): Container[] {
@@ -169,11 +178,17 @@ function findContainersToPull(from: PodTemplateSpec | null, to: PodTemplateSpec)
   return containersOf(to).filter((each) => hasNewImage(each) || (isHotPatched(each) && hasNewConfig));
 }
 
-function toPullImages(containers: Container[], template: PodTemplateSpec, checksPaths: boolean): PullImage[] {
+function toPullImages(
+  containers: Container[],
+  template: PodTemplateSpec,
+  checksPaths: boolean,
+  pod?: Pod,
+): PullImage[] {
+  const current = pod ? containersOf(pod) : [];
   const config = checksPaths ? hotPatchConfigOf(template) : undefined;
   return [...Map.groupBy(containers, ({ image = '' }) => image)].map(([image, users]) => ({
     image,
-    imagePullPolicy: users[0]?.imagePullPolicy,
+    imagePullPolicy: users[0]?.imagePullPolicy ?? current.find(({ name }) => name === users[0]?.name)?.imagePullPolicy,
     ...(users.some(({ name }) => name === config?.container) && { directories: config?.paths }),
   }));
 }

@@ -200,6 +200,54 @@ describe('by default', () => {
     expect(outcomeOf(spread(40, { spec, allowance })).pulling).toHaveLength(count);
   });
 
+  const world = { name: 'world', persistentVolumeClaim: { claimName: 'world' } };
+  const withWorld = (image: string, fields: object = {}): PodTemplateSpec => ({
+    spec: {
+      containers: [{ name: 'game', image, volumeMounts: [{ name: 'world', mountPath: '/world' }] }],
+      volumes: [world],
+      ...fields,
+    },
+  });
+
+  it.each([
+    [{}, []],
+    [{ nodeSelector: { pool: 'arm' } }, ['node-1']],
+    [{ affinity: { nodeAffinity: {} } }, ['node-1']],
+    [{ nodeName: 'node-2' }, ['node-1']],
+    [{ runtimeClassName: 'kata' }, ['node-1']],
+  ])('a world whose template gains %j leaves %j without a pull', (fields, moved) => {
+    const [from, to] = [withWorld('game:r1'), withWorld('game:r2', fields)];
+    const pod = aPod('r1').with(({ spec }) => Object.assign(spec, from.spec));
+    const spec = { updateStrategy: { type: 'RollingUpdate' as const, maxUnavailable: 1, maxSurge: 0 } };
+    const input = spread(1, { from, to, spec, pods: [pod.build()] });
+    input.revisions = input.revisions.map((each) => ({ ...each, template: each.name === 'r1' ? from : to }));
+    expect(outcomeOf(input).moved).toEqual(moved);
+  });
+
+  it('pulls behind ten blocked nodes', () => {
+    const spec = { preInplaceUpdateStrategy: { hook: { templateName: 'missing' } } };
+    const loaded = outcomeOf(spread(12, { spec })).pulling;
+    const { pulling, reasons } = outcomeOf(spread(12, { spec, progress: { loaded } }));
+    expect([loaded.length, reasons]).toEqual([10, ['HookTemplateMissing', 'Prewarming']]);
+    expect(pulling).toEqual(
+      nodeNames(12)
+        .filter((node) => !loaded.includes(node))
+        .toSorted(),
+    );
+  });
+
+  it('pulls in place with the secrets and the policy of the running pod', () => {
+    const pod = aPod('r1').with(({ spec }) => {
+      spec.imagePullSecrets = [{ name: 'own' }, { name: 'injected' }];
+      spec.containers[0]!.imagePullPolicy = 'Always';
+    });
+    const to = { spec: { ...templateOf('game:r2').spec, imagePullSecrets: [{ name: 'own' }] } };
+    expect(assessPrewarm(spread(1, { to, pods: [pod.build()] })).pulls?.job).toMatchObject({
+      images: [{ image: 'game:r2', imagePullPolicy: 'Always' }],
+      podSpec: { imagePullSecrets: [{ name: 'own' }, { name: 'injected' }] },
+    });
+  });
+
   it('does not repeat a stored request', () => {
     const input = spread(2);
     const { request } = planGameDeployment(input).pulls!;
@@ -278,6 +326,7 @@ describe('by default', () => {
 it('pulls each new image once, with the credentials and tolerations of the template', () => {
   const podSpec = {
     serviceAccountName: 'game',
+    hostNetwork: true,
     imagePullSecrets: [{ name: 'registry' }],
     tolerations: [{ operator: 'Exists' }],
   };
@@ -286,7 +335,7 @@ it('pulls each new image once, with the credentials and tolerations of the templ
     { name: 'agent', image: 'tools:2', restartPolicy: 'Always' },
   ];
   const input = inputOf({
-    to: { spec: { ...templateOf('game:r1').spec, ...podSpec, initContainers, hostNetwork: true } },
+    to: { spec: { ...templateOf('game:r1').spec, ...podSpec, initContainers, hostPID: true } },
   });
   const { job } = resolveWorkloadPrewarm({
     controllerRevisions: [],

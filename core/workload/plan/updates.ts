@@ -18,6 +18,7 @@ import { lacksRequiredGate } from '../../pods/readiness-gate.ts';
 import { listWriters, worldsOf } from '../../pods/worlds.ts';
 import { findBackupHold } from '../../restic/on-stop.ts';
 import { conflictsWithRevision } from '../../revisions/match-pod-template.ts';
+import { canonicalJson } from '../../util/canonical-json.ts';
 import { findLockBlocker } from './claim-locks.ts';
 import { buildRestartMove } from './gate.ts';
 import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
@@ -266,7 +267,16 @@ export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]):
 function awaitsPull(snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): boolean {
   if (!snapshot.prewarm.pulls?.awaitsPull(view.pod) || isInGracePeriodFor(view, snapshot.target)) return false;
   if (view.isPending || (isDown(view) && !view.mayHavePlayers)) return false;
-  return !isRecreated(snapshot, diffOf(view)) || worldsOf(view.pod).some(({ kind }) => kind !== 'share');
+  if (!isRecreated(snapshot, diffOf(view))) return true;
+  return worldsOf(view.pod).some(({ kind }) => kind !== 'share') && keepsPlacement(snapshot, view);
+}
+
+/** Otherwise the server may be leaving a node that cannot pull or run the new image. */
+function keepsPlacement({ revisions, target }: PlanSnapshot, { revision }: PodView): boolean {
+  const [from, to] = [revision, target].map((name) => revisions.get(name)?.template.spec);
+  const isSame = (field: string): boolean =>
+    canonicalJson(from?.[field] ?? null) === canonicalJson(to?.[field] ?? null);
+  return from === undefined || ['nodeSelector', 'affinity', 'nodeName', 'runtimeClassName'].every(isSame);
 }
 
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
@@ -308,6 +318,9 @@ export function planUpdates(
     const isDeleted = isRestartedInPlace(snapshot, view, diff) || (hookCause && isRecreated(snapshot, diff));
     return isDeleted ? recreate(snapshot, view, hookCause) : updatePod(snapshot, view, diff);
   });
+  // Blocked pods can stay at the head of the queue for long, while those behind them are updated.
+  const blocked = new Set(blockers.filter(({ isNotice }) => !isNotice).map(({ pod }) => pod));
+  const queue = (candidates.queue ?? candidates.chosen).filter(({ name }) => !blocked.has(name));
   return {
     moves: snapshot.hold.isHolding ? moves.filter(({ act }) => act === 'end-hook') : moves,
     blockers: [
@@ -318,7 +331,7 @@ export function planUpdates(
     ],
     chosen,
     idle: snapshot.hold.isLasting ? chosen : getIdleUids(candidates).union(new Set(pulling.map(({ uid }) => uid))),
-    pulls: planPulls(snapshot, candidates.queue ?? candidates.chosen, (view) => awaitsPull(snapshot, view, diffOf)),
+    pulls: planPulls(snapshot, queue, (view) => awaitsPull(snapshot, view, diffOf)),
   };
 }
 

@@ -5,6 +5,7 @@ import { isFree } from '../../../core/claims/claim.ts';
 import { containerStatusOf } from '../../../core/pods/containers.ts';
 import { getRequestedPorts, readAddress } from '../../../core/pods/host-ports.ts';
 import { isActive, isReady } from '../../../core/pods/predicates.ts';
+import { PULL_POD_KEY } from '../../../core/prewarm/pull-pod.ts';
 import { API_VERSION, TEMPLATE_CONTAINERS_ANNOTATION } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { sendOnce } from '../../../tools/devstack/arena/client.ts';
@@ -65,7 +66,8 @@ async function useNamespace(cluster: ChartFixture, namespace: string, rules: Nam
   const flag = `--namespace=${namespace}`;
   const kubectl = (...args: string[]) => cluster.kubectl(flag, ...args);
   onTestFinished(() => deleteGames(kubectl));
-  const listPods = async (): Promise<Pod[]> => (await cluster.get('pods', flag)).items.filter(isActive);
+  const listPods = async (): Promise<Pod[]> =>
+    (await cluster.get('pods', flag, `--selector=!${PULL_POD_KEY}`)).items.filter(isActive);
   const readCondition = async (wanted: string) =>
     (await cluster.get(WORKLOAD, flag)).status?.conditions?.find(({ type }: { type: string }) => type === wanted);
   return {
