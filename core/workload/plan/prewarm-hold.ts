@@ -9,15 +9,11 @@ import {
   summarizePulls,
 } from '../../prewarm/progress.ts';
 import { repeatsAtMs } from '../../prewarm/repeats.ts';
-import { renewRequest } from '../../prewarm/request.ts';
 import { FAILURE_ANNOTATION, ignoresFailures } from '../../prewarm/settings.ts';
 import type { PullSummary } from '../../prewarm/types.ts';
 import { resolveWorkloadPrewarm, type WorkloadPrewarm } from '../../prewarm/workload-job.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
-import { yieldsToEmptyPods } from './occupied-pods.ts';
-import type { PodView } from './pod-view.ts';
-import type { PlanSnapshot } from './snapshot.ts';
-import type { Blocker, Plan, PlanInput } from './types.ts';
+import type { Blocker, PlanInput } from './types.ts';
 
 export interface PrewarmHold {
   /** No update starts, and new pods get the stable revision. */
@@ -31,8 +27,6 @@ export interface PrewarmHold {
 const NO_HOLD: PrewarmHold = { isHolding: false, blockers: [], deadlinesMs: [] };
 /** A replica whose cache lags can miss the last progress, and no further event would follow. */
 export const RECHECK_MS = 15_000;
-/** A small budget would leave most of the time to the pulls. The upper limit bounds the size of the request. */
-const NODES_AHEAD = { min: 10, max: 200 };
 
 /** Pods wait unless the record or their node shows that it has the images, so a missing or stale record is safe. */
 export function assessPrewarm(input: PlanInput<GameWorkload>): PrewarmHold {
@@ -79,34 +73,4 @@ function buildBlockers(
       `${describePullFailure(progress)}; pods are updated anyway because ${FAILURE_ANNOTATION} is continue`,
     );
   return progress.refused ? notice(describeRefusal(progress.refused)) : [];
-}
-
-/** `waiting` are the pods that only their pull holds up. That is a blocker once no updated pod is starting either. */
-export function getPullBlockers({ prewarm, target, unavailable }: PlanSnapshot, waiting: PodView[]): Blocker[] {
-  const isIdle =
-    waiting.length > 0 && !unavailable.some(({ revision, stage }) => revision === target || stage.stage === 'grace');
-  const message = `Pods keep running while their nodes pull the images of ${target}.`;
-  return isIdle && prewarm.blockers.every(({ isNotice }) => isNotice) ? [{ reason: 'Prewarming', message }] : [];
-}
-
-/**
- * Returns the request to store, if it has changed. It has the nodes of the next two batches of `queue`. An occupied server
- * can be next at any time, so its node pulls while its players stay.
- */
-export function planPulls(
-  { input, prewarm, limits, target, stable }: PlanSnapshot,
-  queue: PodView[],
-  awaitsPull: (view: PodView) => boolean,
-): Plan['pulls'] {
-  const update = input.controllerRevisions?.find(({ metadata }) => metadata.name === input.updateRevision);
-  if (update === undefined || input.allowance === null) return undefined;
-  const [passed, nodes] = [new Set<string>(), new Set<string>()];
-  for (const [position, view] of (prewarm.pulls ? queue : []).entries()) {
-    const { nodeName = '' } = view.pod.spec;
-    const isNear = position < 2 * (limits.maxUnavailable + limits.maxSurge) || passed.size < NODES_AHEAD.min;
-    if (isNear) passed.add(nodeName);
-    if ((isNear || yieldsToEmptyPods(view)) && nodes.size < NODES_AHEAD.max && awaitsPull(view)) nodes.add(nodeName);
-  }
-  const request = renewRequest(update, target === stable, [...nodes]);
-  return request && { owner: update.metadata, request };
 }

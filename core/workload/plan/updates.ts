@@ -29,7 +29,7 @@ import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
 import { isWaitingForDigest, withAdmissionOutcome, withInputRequirements } from './new-inputs.ts';
 import { getIgnoredPatchBlockers } from './old-formats.ts';
 import { isAtRest, isDown, isOnUnreachableNode, type PodView } from './pod-view.ts';
-import { getPullBlockers, planPulls } from './prewarm-hold.ts';
+import { getPullBlockers, planPulls } from './pulls.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
