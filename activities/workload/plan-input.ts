@@ -205,6 +205,18 @@ export function getCachedMoveSources(
   return { workload, fence, input };
 }
 
+type ReadinessInput = Pick<
+  PlanInput<GameWorkload>,
+  'listReadyReaders' | 'findDeparture' | 'proxyLagMs' | 'findUnreadySinceMs'
+>;
+
+const readReadiness = ({ readers }: Ports, namespace: string): ReadinessInput => ({
+  listReadyReaders: createReaderLister(readers, namespace),
+  findDeparture: readers?.endpoints.findDeparture,
+  proxyLagMs: readers?.getProxyLagMs(),
+  findUnreadySinceMs: readers?.findUnreadySinceMs,
+});
+
 interface StateSources {
   workload: GameWorkload;
   related: RelatedObjects;
@@ -246,10 +258,7 @@ function buildObservedState(
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
     findVolumeClaim: createVolumeClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
-    listReadyReaders: createReaderLister(ports.readers, key.namespace),
-    findDeparture: ports.readers?.endpoints.findDeparture,
-    proxyLagMs: ports.readers?.getProxyLagMs(),
-    findUnreadySinceMs: ports.readers?.findUnreadySinceMs,
+    ...readReadiness(ports, key.namespace),
     seesEndsSinceMs: ports.endedPods?.sinceMs,
     listEndedPods: () => ports.endedPods?.list(key.namespace) ?? [],
     hookRuns,

@@ -31,6 +31,7 @@ const CASES = [
     kind: 'GameStatefulSet',
     name: 'world',
     version: 4,
+    container: { volumeMounts: [{ name: 'world', mountPath: '/world' }] },
     spec: { serviceName: 'world', updateStrategy: { type: 'RollingUpdate' }, volumeClaimTemplates: [CLAIM] },
   },
 ];
@@ -43,13 +44,13 @@ describeWith(VM_PREREQUISITES, 'on two real nodes', () => {
     return pods.map(({ status }) => status?.containerStatuses?.[0]?.image?.split(':').at(-1));
   };
 
-  describe.each(CASES)('a server that is updated $how', ({ kind, name, version, spec }) => {
+  describe.each(CASES)('a server that is updated $how', ({ kind, name, version, spec, container }) => {
     const workload = `${kind.toLowerCase()}/${name}`;
     const readContainers = async () =>
       (await podsOf(cluster, name)).map(({ status }) => [status?.conditions, status?.containerStatuses]);
 
     beforeAll(async () => {
-      await cluster.apply({ ...gameWorkload(name, { spec, podSpec: spreadOf(name) }), kind });
+      await cluster.apply({ ...gameWorkload(name, { spec, container, podSpec: spreadOf(name) }), kind });
       await cluster.waitFor(workload, 'Ready');
     });
 

@@ -49,8 +49,10 @@ export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
 
 let collator: Intl.Collator | undefined;
 /** Made on first use, because it takes a twentieth of a short command's time. */
-const compare = (a: string, b: string): number =>
-  (collator ??= new Intl.Collator('en', { numeric: true })).compare(a, b);
+function compare(a: string, b: string): number {
+  collator ??= new Intl.Collator('en', { numeric: true });
+  return collator.compare(a, b);
+}
 
 export const troubleFirst = (a: Row, b: Row): number =>
   urgencyOf(a.status) - urgencyOf(b.status) ||
