@@ -53,6 +53,6 @@ test.each([
 });
 
 test('a pull pod gets only the fields of the status that affect a pull', () => {
-  const podSpec = JSON.stringify({ serviceAccountName: 'game', hostNetwork: true });
+  const podSpec = JSON.stringify({ serviceAccountName: 'game', hostPID: true });
   expect(findGuardJob(aGuard({ podSpec }), NOW)?.job.podSpec).toEqual({ serviceAccountName: 'game' });
 });

@@ -27,7 +27,7 @@ export async function untilReason({ get }: Commands, object: string, reason: str
 /** Waits until the pull pods of an object have exactly these images, one per pod. */
 export function untilPullPods({ get }: Commands, name: string, images: string[]): Promise<Pod[]> {
   const list = async (): Promise<Pod[]> => {
-    const { items } = await get('pods', '--all-namespaces', '--selector=holdfast.dev/prewarm');
+    const { items } = await get('pods', '--selector=holdfast.dev/prewarm');
     return items.filter(({ metadata }: Pod) => metadata.name.startsWith(`prewarm-${name}-`));
   };
   const until = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image).join() === images.join();

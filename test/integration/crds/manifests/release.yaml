@@ -66,6 +66,7 @@ status:
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
       hookRun: release-shards-test-x7k2p-1
+      hookPassed: false
       hookFailure: HookRun release-shards-test-x7k2p-1 is Failed
       pauseStartTime: "2026-01-02T03:04:05Z"
       pauseEndTime: "2026-01-02T03:04:05Z"
@@ -76,7 +77,9 @@ status:
       revision: 65bb57b6b5
       change: Forward
       released: k9vk5j
+      rebuild: m4d8bx
       testedDisk: x7kd2m
+      unreadySince: "2026-01-02T03:04:05Z"
       overdueSince: "2026-01-02T03:04:05Z"
       previous: vnrcxjk
       earlier: [zkvc7gg]
