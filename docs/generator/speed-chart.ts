@@ -1,4 +1,4 @@
-/** Draws the speeds in the first table of docs/performance.md, so that the chart cannot disagree with it. */
+/** Draws the first table of docs/performance.md that has rates, so that the chart cannot disagree with it. */
 
 /** A median and its range, divided by the native speed. */
 interface Ratio {
@@ -28,7 +28,7 @@ function parseRatio(cell: string): Ratio | undefined {
 
 /** The rows whose native result is a rate. The other rows are costs, where less is better. */
 function readGroups(page: string): Group[] {
-  const table = /(^\|.*\n)+/m.exec(page)?.[0] ?? '';
+  const table = page.match(/(^\|.*\n)+/gm)?.find((each) => each.includes('pods/s')) ?? '';
   const [header = [], ...rows] = table.split('\n').map((line) => line.split(/\s*\|\s*/).slice(1, -1));
   const contenders = header.slice(2).map((cell) => cell.replaceAll('`', ''));
   const groups = rows
@@ -40,7 +40,7 @@ function readGroups(page: string): Group[] {
         return ratio ? [{ contender, color: COLORS[column] ?? 'black', ratio }] : [];
       }),
     }));
-  if (groups.length === 0) throw new Error('the first table of docs/performance.md has no row in pods/s');
+  if (groups.length === 0) throw new Error('docs/performance.md has no row in pods/s');
   return groups;
 }
 
