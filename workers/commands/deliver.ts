@@ -67,7 +67,9 @@ export async function deliver(client: KubernetesClient, runs: Runs, command: Sto
     async send<Result>(workflowId: string) {
       const result = workflowId === excluded ? undefined : await sender.send<Result>(workflowId, input);
       // Any run may be due for a rebuild, unnoticed so far. A Release repeats its own verbs until the status has them.
-      if (result !== undefined && rollout !== undefined && ROLLOUT_COMMANDS.some((verb) => verb === spec.verb))
+      // The prewarm workflow has stored its retry before it answers.
+      const canBeRebuilt = rollout !== undefined && [rollout, route.workflowId(key)].includes(workflowId);
+      if (result !== undefined && canBeRebuilt && ROLLOUT_COMMANDS.some((verb) => verb === spec.verb))
         await runs.awaitStored(key as RolloutKey, sender.storedRun(workflowId)!, isFirst ? STATUS_WAIT_MS : 0);
       return result;
     },
